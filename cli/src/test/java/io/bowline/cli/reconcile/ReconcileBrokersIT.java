@@ -284,7 +284,7 @@ final class ReconcileBrokersIT {
     }
   }
 
-  private static Connection connectPlainly(String address) throws Exception {
+  static Connection connectPlainly(String address) throws Exception {
     ConnectionFactory plain = new ConnectionFactory();
     plain.setUri(address.replaceFirst("^rabbitmq(://[^/?]*).*", "amqp$1"));
     return plain.newConnection();

@@ -95,14 +95,15 @@ public final class Reconciliation {
    * Checks the set-up, and reads where the group's unfinished messages are.
    *
    * @param senders all known outboxes of the topic, since a backlog has the messages of all
-   * @throws RepairRefused for a group without an inbox or a gap store, a compacted topic, or
-   *     another broker than that of the group or of a sender
+   * @throws RepairRefused for a group without an inbox or a gap store, a compacted topic, a queue
+   *     that its bindings filter, or another broker than that of the group or of a sender
    */
   public static Reconciliation begin(
       Connected broker, Receiver receiver, List<Sender> senders, Options options) {
     RepairConditions.requireGroup(receiver);
     RepairConditions.requireBroker(
         broker, receiver.topic(), receiver.group(), receiver.gaps(), senders);
+    RepairConditions.requireAllMessages(broker, receiver.topic(), receiver.group());
     return new Reconciliation(
         broker,
         receiver,

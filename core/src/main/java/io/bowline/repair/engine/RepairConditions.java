@@ -10,6 +10,7 @@ import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.LogInspection;
+import io.bowline.transport.engine.QueueInspection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -110,6 +111,17 @@ public final class RepairConditions {
                 .formatted(receiver.group(), OTHER_WAY)
             : "The inbox has no row for topic %s and group %s, so nothing can be compared. %s"
                 .formatted(receiver.topic(), receiver.group(), INBOX_CURE));
+  }
+
+  /** Refuses a group to which the broker gives only some messages, and does not say which. */
+  static void requireAllMessages(Connected broker, String topic, String group) {
+    if (broker.transport().admin() instanceof QueueInspection queues
+        && queues.isFilteredByBindings(topic, group)) {
+      throw new RepairRefused(
+          ("Group %s reads an existing queue, or one that is bound by tags, so a message of %s that"
+                  + " its bindings leave out would look lost. %s")
+              .formatted(group, topic, OTHER_WAY));
+    }
   }
 
   private static boolean hasProgress(Receiver receiver) {

@@ -17,4 +17,7 @@ public interface QueueInspection {
 
   /** The reports of a group's queues, by lane. */
   Fact<List<QueueReport>> reportQueues(String topic, String group);
+
+  /** Whether a group's queue is an existing one or is bound by tags, so that it gets only some. */
+  boolean isFilteredByBindings(String topic, String group);
 }

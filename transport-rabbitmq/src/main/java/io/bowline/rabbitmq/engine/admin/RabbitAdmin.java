@@ -413,6 +413,14 @@ public final class RabbitAdmin
   }
 
   @Override
+  public boolean isFilteredByBindings(String topic, String group) {
+    String marker = RabbitNames.tagFilterMarkerExchange(topic, group);
+    return mapping.queueOfGroup(topic, group).isPresent()
+        || topics.withChannel(
+            "look for exchange " + marker, channels -> topics.exchangeExists(channels, marker));
+  }
+
+  @Override
   public Fact<List<QueueReport>> reportQueues(String topic, String group) {
     return audit.reportQueues(queueNames(topic, group));
   }
