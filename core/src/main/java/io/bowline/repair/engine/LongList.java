@@ -40,9 +40,4 @@ final class LongList {
   void sort() {
     Arrays.sort(values, 0, size);
   }
-
-  /** Searches the list, which must be sorted. */
-  boolean containsSorted(long value) {
-    return Arrays.binarySearch(values, 0, size, value) >= 0;
-  }
 }
