@@ -723,6 +723,19 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineMessagesMissing", alertstate="firing", group="billing", severity="page", topic="orders"}'
             value: 1
+  - name: BowlineEarlierMessagesMissing
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_missing_earlier_messages{instance="a",group="billing",topic="orders"}'
+        values: '20x30'
+      - series: 'bowline_consumer_missing_earlier_messages{instance="a",group="backfilled",topic="orders"}'
+        values: '20x10 0x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineEarlierMessagesMissing", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
   - name: BowlineNotReconciled
     interval: 1m
     input_series:

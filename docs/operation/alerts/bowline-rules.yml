@@ -348,6 +348,16 @@ groups:
           summary: "{{ $value }} messages of {{ $labels.topic }} did not reach {{ $labels.group }}"
           description: "A WARN has the first ids, or the lane with the producer and numbers, or what the broker did."
           runbook: docs/operation/runbooks.md#bowlinemessagesmissing
+      - alert: BowlineEarlierMessagesMissing
+        expr: |-
+          max by (group, topic) (bowline_consumer_missing_earlier_messages) > 0
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.group }} lacks {{ $value }} messages of {{ $labels.topic }} from before its first start"
+          description: "They are lost, or a member without an inbox has handled them. Backfill or dismiss them."
+          runbook: docs/operation/runbooks.md#bowlineearliermessagesmissing
       - alert: BowlineNotReconciled
         expr: |-
           min by (group, topic) (bowline_consumer_reconciled_age_seconds) > 3600

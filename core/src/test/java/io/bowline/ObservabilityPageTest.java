@@ -66,7 +66,8 @@ final class ObservabilityPageTest {
       Set<String> documented = page.meters();
       documented.removeIf(meter -> meter.startsWith("bowline.lock.")); // a store registers it
       // These need a SQL inbox: see SelfCheckIT.
-      documented.removeIf(meter -> meter.matches("bowline.consumer.(missing|reconciled.age) .*"));
+      documented.removeIf(
+          meter -> meter.matches("bowline.consumer.(missing|missing.earlier|reconciled.age) .*"));
       assertEquals(documented, registered);
     }
     connections.close();

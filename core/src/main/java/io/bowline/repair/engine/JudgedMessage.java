@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param letter the reference of its recorded letter, if that has a copy
  * @param isBehindBacklog whether it is undecided since its lane has ready messages
  * @param wasPassedAgain whether the group has passed a resent copy too
+ * @param neverArrived whether it is older than the group, which has no record of receiving it
  */
 public record JudgedMessage(
     MessageVerdict verdict,
@@ -23,7 +24,8 @@ public record JudgedMessage(
     @Nullable Original original,
     @Nullable String letter,
     boolean isBehindBacklog,
-    boolean wasPassedAgain) {
+    boolean wasPassedAgain,
+    boolean neverArrived) {
 
   /**
    * The row of a kept message.

@@ -98,6 +98,7 @@ final class LackingMessageCheck {
                             .contains(MessageVerdict.ON_ITS_WAY)
                         ? Presence.PRESENT
                         : snapshot.presenceOfReplay(lane, isSecondLook));
+    boolean isOlder = letter == null && isOlderThanGroup(message, verdict, sends);
     String source =
         sends.stream()
             .flatMap(sent -> snapshot.progress.chainOf(sender, sent).stream())
@@ -106,16 +107,18 @@ final class LackingMessageCheck {
             .findFirst()
             .orElse("");
     return new JudgedMessage(
-        verdict,
+        isOlder ? MessageVerdict.OLDER_THAN_GROUP : verdict,
         message.id(),
         message.key(),
         message.sentAt(),
         new JudgedMessage.Original(sender, message.rowId(), source),
         letter != null && letter.hasCopy() ? letter.reference() : null,
-        verdict == MessageVerdict.UNDECIDED && snapshot.hasUnreadBacklog(lane),
-        verdict == MessageVerdict.PASSED
+        !isOlder && verdict == MessageVerdict.UNDECIDED && snapshot.hasUnreadBacklog(lane),
+        !isOlder
+            && verdict == MessageVerdict.PASSED
             && letter == null
-            && judgeSends(message, numbers.numbersOfCopies(message)).contains(verdict));
+            && judgeSends(message, numbers.numbersOfCopies(message)).contains(verdict),
+        isOlder && verdict.compareTo(MessageVerdict.UNDECIDED) >= 0);
   }
 
   static MessageVerdict judgeLetter(
@@ -142,15 +145,16 @@ final class LackingMessageCheck {
     if (isLacking(Collections.min(verdicts))) {
       verdicts.addAll(judgeSends(message, numbers.numbersOfCopies(message)));
     }
-    MessageVerdict verdict = Collections.min(verdicts);
+    return Collections.min(verdicts);
+  }
+
+  private boolean isOlderThanGroup(Kept message, MessageVerdict verdict, List<SentNumber> sends) {
     // A finished message may be applied before it counts as sent, but never before its append.
     long earliestEffect =
         verdict == MessageVerdict.PASSED
             ? message.appendedAt()
             : Math.max(message.appendedAt(), message.sentAt() - RELAY_LAG_MILLIS);
-    return isLacking(verdict) && earliestEffect < bounds.inboxSince && !isAwaited(verdict, sends)
-        ? MessageVerdict.OLDER_THAN_GROUP
-        : verdict;
+    return isLacking(verdict) && earliestEffect < bounds.inboxSince && !isAwaited(verdict, sends);
   }
 
   /** A group answers for what follows the first number that it has seen, however old that is. */

@@ -266,13 +266,14 @@ public final class Reconciliation {
                   letter.hasCopy() ? letter.reference() : null,
                   verdict == MessageVerdict.UNDECIDED
                       && snapshot.hasUnreadBacklog(OptionalInt.empty()),
+                  false,
                   false)));
     }
     return inDoubt;
   }
 
   private JudgedMessage applyDismissal(JudgedMessage judged) {
-    if (!isAlarming(judged.verdict())) {
+    if (!isAlarming(judged.verdict()) && !judged.neverArrived()) {
       return judged;
     }
     if (isDismissed == null) {
@@ -286,6 +287,7 @@ public final class Reconciliation {
             judged.at(),
             judged.original(),
             judged.letter(),
+            false,
             false,
             false)
         : judged;
@@ -405,6 +407,7 @@ public final class Reconciliation {
               message.sentAt(),
               original,
               null,
+              false,
               false,
               false));
     }

@@ -22,6 +22,9 @@ public final class SelfCheckRun {
   /** The most unsettled ids that are stored. The span of any further one is judged again. */
   static final int MAX_UNSETTLED = 20_000;
 
+  /** The most ids from before the group's start that are stored, so that losses keep their room. */
+  private static final int MAX_EARLIER = MAX_UNSETTLED / 2;
+
   /** How far a sender's first run looks back, and how much of its time is judged in one piece. */
   private static final long SLICE_MILLIS = Duration.ofHours(1).toMillis();
 
@@ -31,6 +34,7 @@ public final class SelfCheckRun {
   private final Connected broker;
   private final Receiver receiver;
   private final SelfCheckStore store;
+  private final boolean wantsEarlierMessages;
   private final BooleanSupplier isCancelled;
   private final Map<String, MessageVerdict> unsettled = new HashMap<>();
   private final Set<String> judgedAgain = new HashSet<>();
@@ -38,6 +42,8 @@ public final class SelfCheckRun {
 
   /** When the first message of the current span was sent whose id was not stored. */
   private long firstUnstoredAt;
+
+  private long storedEarlier;
 
   /** The lost messages of a run. */
   public static final class Losses {
@@ -91,19 +97,30 @@ public final class SelfCheckRun {
   /**
    * Prepares a run.
    *
+   * @param wantsEarlierMessages false if the user has chosen where the group starts
    * @param isCancelled ends the run with a {@link CancellationException}
    */
   public SelfCheckRun(
-      Connected broker, Receiver receiver, SelfCheckStore store, BooleanSupplier isCancelled) {
+      Connected broker,
+      Receiver receiver,
+      SelfCheckStore store,
+      boolean wantsEarlierMessages,
+      BooleanSupplier isCancelled) {
     this.broker = broker;
     this.receiver = receiver;
     this.store = store;
+    this.wantsEarlierMessages = wantsEarlierMessages;
     this.isCancelled = isCancelled;
   }
 
   /** Whether a verdict belongs into the count of missing messages. */
   public static boolean lacksEffect(MessageVerdict verdict) {
     return verdict == MessageVerdict.MISSING || verdict == MessageVerdict.REUSED_ID;
+  }
+
+  /** Whether a stored verdict is counted until its message takes effect or is dismissed. */
+  public static boolean needsOperator(MessageVerdict stored) {
+    return lacksEffect(stored) || stored == MessageVerdict.OLDER_THAN_GROUP;
   }
 
   /**
@@ -168,6 +185,9 @@ public final class SelfCheckRun {
     if (verdict == MessageVerdict.OLDER_THAN_GROUP) {
       losses.olderThanGroup++;
     }
+    if (judged.neverArrived() && wantsEarlierMessages && storedEarlier++ < MAX_EARLIER) {
+      unsettled.putIfAbsent(store.toStoredId(judged.id()), verdict);
+    }
     if (verdict.severity() == MessageVerdict.Severity.SETTLED) {
       return;
     }
@@ -188,9 +208,11 @@ public final class SelfCheckRun {
   private void keepLossesOfPurgedMessages(Map<String, MessageVerdict> earlier) {
     Map<String, MessageVerdict> lost = new HashMap<>(earlier);
     lost.keySet().removeAll(judgedAgain);
-    lost.values().removeIf(verdict -> !lacksEffect(verdict));
+    lost.values().removeIf(verdict -> !needsOperator(verdict));
     for (List<String> some : Reconciliation.partition(List.copyOf(lost.keySet()))) {
-      receiver.effects().find(some).keySet().forEach(id -> lost.remove(id, MessageVerdict.MISSING));
+      receiver.effects().find(some).keySet().stream()
+          .filter(id -> lost.get(id) != MessageVerdict.REUSED_ID)
+          .forEach(lost::remove);
     }
     unsettled.putAll(lost);
     lost.forEach(losses::add);

@@ -13,8 +13,9 @@ public interface SelfCheckStore {
    * @param dueAt 0 before the first run
    * @param checkedAt when a run last completed, or else when the first began; 0 before that
    * @param missing how many messages the last run has found lost; empty if it had no sender
+   * @param earlier how many messages from before its first start the group has never received
    */
-  record Status(long now, long dueAt, long checkedAt, OptionalLong missing) {}
+  record Status(long now, long dueAt, long checkedAt, OptionalLong missing, long earlier) {}
 
   /**
    * How far the runs have come.

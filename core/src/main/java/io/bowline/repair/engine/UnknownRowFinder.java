@@ -124,6 +124,7 @@ final class UnknownRowFinder {
                     null,
                     null,
                     false,
+                    false,
                     false));
           }
           progress.show("Comparing inbox rows:", rowsRead.addAndGet(page.size()), 0);

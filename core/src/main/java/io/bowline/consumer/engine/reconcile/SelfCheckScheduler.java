@@ -55,6 +55,7 @@ public final class SelfCheckScheduler {
   private final Duration interval;
   private final Duration pause;
   private volatile double missing = Double.NaN;
+  private volatile long missingEarlier;
   private volatile long checkedAtNanos;
   private boolean hasGauges;
   private boolean closed;
@@ -158,7 +159,9 @@ public final class SelfCheckScheduler {
           source.openReceiver(
               settings.topic(), settings.group(), gaps, retries == null ? null : retries.store());
       SelfCheckRun.Losses losses =
-          new SelfCheckRun(broker, receiver, store, this::isClosed).judgeAndSave(senders, pause);
+          new SelfCheckRun(
+                  broker, receiver, store, settings.arrival().groupStart() == null, this::isClosed)
+              .judgeAndSave(senders, pause);
       findings.logResult(senders.keySet(), losses);
     } catch (RepairRefused refused) {
       findings.logNotChecked(String.valueOf(refused.getMessage()));
@@ -199,11 +202,12 @@ public final class SelfCheckScheduler {
     boolean isLate = age.compareTo(interval.multipliedBy(INTERVALS_UNTIL_LATE)) > 0;
     checkedAtNanos = broker.machine().clock().nanos() - age.toNanos();
     missing = status.missing().isPresent() ? status.missing().getAsLong() : Double.NaN;
+    missingEarlier = status.earlier();
     // After a long stop, the first run is still to come.
     if (isLate && status.dueAt() > status.now()) {
       findings.logLateness(age);
     }
-    if (status.missing().isPresent() || isLate) {
+    if (status.missing().isPresent() || status.earlier() > 0 || isLate) {
       registerGauges();
     }
   }
@@ -218,6 +222,11 @@ public final class SelfCheckScheduler {
         "messages",
         "Sent messages that the group's own reconciliation has found lost",
         () -> missing);
+    meters.registerGroupWideGauge(
+        "bowline.consumer.missing.earlier",
+        "messages",
+        "Messages from before the group's first start that it has never received",
+        () -> missingEarlier);
     meters.registerGroupWideGauge(
         "bowline.consumer.reconciled.age",
         "seconds",

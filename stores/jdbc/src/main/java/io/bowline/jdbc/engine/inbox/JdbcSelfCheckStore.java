@@ -42,16 +42,16 @@ public final class JdbcSelfCheckStore implements SelfCheckStore {
         "Reading the state of a reconciliation",
         t ->
             t.queryFirst(
-                "select %s, check_due_at, checked_at, coalesce(missing, -1) from bowline_inbox_group where reader_key = ?"
+                "select %s, check_due_at, checked_at, coalesce(missing, -1), (select count(*) from bowline_inbox_unsettled u where u.reader_key = ? and verdict = 'OLDER_THAN_GROUP') from bowline_inbox_group where reader_key = ?"
                     .formatted(t.dialect().nowMillisSql()),
                 row ->
                     new Status(
                         row.getLong(1),
                         row.getLong(2),
                         row.getLong(3),
-                        row.getLong(4) < 0
-                            ? OptionalLong.empty()
-                            : OptionalLong.of(row.getLong(4))),
+                        row.getLong(4) < 0 ? OptionalLong.empty() : OptionalLong.of(row.getLong(4)),
+                        row.getLong(5)),
+                readerKey,
                 readerKey));
   }
 

@@ -36,7 +36,10 @@ public final class MessageDismissals {
                         .formatted(group, topic)));
   }
 
-  /** The ids of the kept messages that the group's own reconciliation has found lost. */
+  /**
+   * The ids of the kept messages that the group's own reconciliation has found lost, also before
+   * its first start.
+   */
   public List<String> findLostIds() {
     return transactions
         .run(
@@ -44,7 +47,7 @@ public final class MessageDismissals {
             t -> new UnsettledMessageRows(t, topic, inboxName).read(false))
         .entrySet()
         .stream()
-        .filter(one -> SelfCheckRun.lacksEffect(one.getValue()))
+        .filter(one -> SelfCheckRun.needsOperator(one.getValue()))
         .map(Map.Entry::getKey)
         .sorted()
         .toList();
