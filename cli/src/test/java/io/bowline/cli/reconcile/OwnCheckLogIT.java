@@ -39,6 +39,7 @@ final class OwnCheckLogIT {
     String withoutManagement = Broker.RABBITMQ.address().replaceFirst("\\?.*", "");
     try (Shop shop = Shop.on(withoutManagement, POSTGRESQL)) {
       shop.startBilling().bill("a").lose("last");
+      shop.billing().start(shop.invoicing()); // neither member knows that the lane is its own
 
       String line = checkUntilLogged(shop, "has not processed");
       assertHas(line, "such as [last]");

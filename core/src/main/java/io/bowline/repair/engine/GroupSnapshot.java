@@ -59,14 +59,15 @@ final class GroupSnapshot {
       Receiver receiver,
       List<Sender> senders,
       Reconciliation.Options options,
-      List<Letter> lettersInDoubt) {
+      List<Letter> lettersInDoubt,
+      boolean isSecondLook) {
     Map<Sender, Long> beganAtBySender = new HashMap<>();
     senders.forEach(sender -> beganAtBySender.put(sender, sender.kept().queryNowMillis()));
     long beganAt = receiver.effects().queryNowMillis();
     WaitingLetters letters = new WaitingLetters(broker, receiver, options.mayReceiveLetters());
     lettersInDoubt.forEach(letters::presenceOf);
     WaitingMessages waiting = new WaitingMessages(receiver, options.progress());
-    waiting.readBroker(broker);
+    waiting.readBroker(broker, isSecondLook);
     GroupProgress progress = GroupProgress.read(receiver);
     waiting.readRetryStore();
     return new GroupSnapshot(letters, waiting, progress, beganAt, beganAtBySender);

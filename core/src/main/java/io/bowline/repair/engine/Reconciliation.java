@@ -109,7 +109,7 @@ public final class Reconciliation {
         receiver,
         List.copyOf(senders),
         options,
-        GroupSnapshot.read(broker, receiver, senders, options, List.of()));
+        GroupSnapshot.read(broker, receiver, senders, options, List.of(), false));
   }
 
   /** When this run began, by a sender's clock. No span reaches beyond it. */
@@ -321,7 +321,7 @@ public final class Reconciliation {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("The thread that compares was interrupted", interrupted);
     }
-    snapshot = GroupSnapshot.read(broker, receiver, senders, options, lettersInDoubt);
+    snapshot = GroupSnapshot.read(broker, receiver, senders, options, lettersInDoubt, true);
   }
 
   private UnknownRowFinder unknownRowsOf(Sender sender) {

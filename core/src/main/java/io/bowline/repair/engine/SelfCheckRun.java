@@ -40,6 +40,8 @@ public final class SelfCheckRun {
   private final Set<String> judgedAgain = new HashSet<>();
   private final Losses losses = new Losses();
 
+  private Map<String, MessageVerdict> earlierVerdicts = Map.of();
+
   /** When the first message of the current span was sent whose id was not stored. */
   private long firstUnstoredAt;
 
@@ -132,6 +134,7 @@ public final class SelfCheckRun {
    */
   public Losses judgeAndSave(Map<String, Sender> senders, Duration settleTime) {
     SelfCheckStore.State before = store.readState();
+    earlierVerdicts = before.unsettled();
     long deadline = broker.machine().clock().millis() + MAX_WORK_MILLIS;
     Reconciliation run =
         Reconciliation.begin(
@@ -169,7 +172,7 @@ public final class SelfCheckRun {
 
   private void recordJudgedAgain(JudgedMessage judged) {
     judgedAgain.add(store.toStoredId(judged.id()));
-    if (judged.verdict() == MessageVerdict.UNDECIDED
+    if (verdictOf(judged) == MessageVerdict.UNDECIDED
         && !judged.isBehindBacklog()
         && losses.stillUndecided.size() < Losses.MAX_NAMED) {
       losses.stillUndecided.add(judged.id());
@@ -177,11 +180,19 @@ public final class SelfCheckRun {
     record(judged);
   }
 
+  /** A proof of a loss stands, although this replica or this moment cannot repeat it. */
+  private MessageVerdict verdictOf(JudgedMessage judged) {
+    return judged.verdict() == MessageVerdict.UNDECIDED
+            && earlierVerdicts.get(store.toStoredId(judged.id())) == MessageVerdict.MISSING
+        ? MessageVerdict.MISSING
+        : judged.verdict();
+  }
+
   private void record(JudgedMessage judged) {
     if (isCancelled.getAsBoolean()) {
       throw new CancellationException("The consumer is closed");
     }
-    MessageVerdict verdict = judged.verdict();
+    MessageVerdict verdict = verdictOf(judged);
     if (verdict == MessageVerdict.OLDER_THAN_GROUP) {
       losses.olderThanGroup++;
     }

@@ -19,9 +19,11 @@ import io.bowline.transport.engine.LogInspection;
 import io.bowline.transport.engine.QueueInspection;
 import io.bowline.transport.engine.QueueInspection.QueueReport;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,7 @@ final class WaitingMessages {
   private @Nullable Backlog counted;
 
   private List<QueueReport> reports = List.of();
+  private final Set<Integer> emptyLanes = new HashSet<>();
   private boolean hasMembers;
   private long lastArrivalMillis;
 
@@ -47,8 +50,12 @@ final class WaitingMessages {
     this.progress = progress;
   }
 
-  /** Reads the group's backlog, or counts it where the broker shows it only to members. */
-  void readBroker(Connected broker) {
+  /**
+   * Reads the group's backlog, or counts it where the broker shows it only to members.
+   *
+   * @param asksOwnMembers whether they say what they hold if the broker does not, which takes time
+   */
+  void readBroker(Connected broker, boolean asksOwnMembers) {
     BrokerAdmin admin = broker.transport().admin();
     String topic = receiver.topic();
     String group = receiver.group();
@@ -68,6 +75,9 @@ final class WaitingMessages {
     hasMembers = hasMembers || admin.holdsUncounted(topic, group);
     if (admin instanceof QueueInspection queues) {
       reports = queues.reportQueues(topic, group).value().orElse(List.of());
+      if (asksOwnMembers && reports.isEmpty()) {
+        queues.ownMembers(topic, group).forEach(one -> emptyLanes.addAll(one.findEmptyLanes()));
+      }
     }
   }
 
@@ -128,6 +138,13 @@ final class WaitingMessages {
     }
     int index = lane.orElse(-1);
     Long ready = counted.lanes().get(index);
+    boolean isEmpty =
+        ready == null
+            ? !emptyLanes.isEmpty() && emptyLanes.containsAll(counted.lanes().keySet())
+            : emptyLanes.contains(index);
+    if (isEmpty) {
+      return Optional.of(new LaneCount(0, false, null));
+    }
     if (ready == null) {
       return Optional.of(new LaneCount(counted.messages(), hasMembers, sumOfReports()));
     }

@@ -3,6 +3,7 @@ package io.bowline.transport.engine;
 
 import io.bowline.audit.Fact;
 import java.util.List;
+import java.util.Set;
 
 /** What the admin of a broker with queues can say beyond their ready messages. */
 public interface QueueInspection {
@@ -14,6 +15,18 @@ public interface QueueInspection {
    * @param held those that members have not acknowledged; negative if that is not reported
    */
   record QueueReport(boolean isInService, long messages, long held) {}
+
+  /** A member of a group in this process. */
+  interface Member {
+    /**
+     * The lanes whose queues had no ready message during this call, and of which only this member
+     * could hold one, and held none. Takes about a second. Any thread may call it.
+     */
+    Set<Integer> findEmptyLanes();
+  }
+
+  /** The members of a group that this connection has opened. */
+  List<Member> ownMembers(String topic, String group);
 
   /** The reports of a group's queues, by lane. */
   Fact<List<QueueReport>> reportQueues(String topic, String group);

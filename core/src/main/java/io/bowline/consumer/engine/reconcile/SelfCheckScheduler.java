@@ -57,6 +57,12 @@ public final class SelfCheckScheduler {
   private volatile double missing = Double.NaN;
   private volatile long missingEarlier;
   private volatile long checkedAtNanos;
+
+  /**
+   * Whether this replica's last run left messages undecided, which their lane's owner may decide.
+   */
+  private volatile boolean yieldsNextRun;
+
   private boolean hasGauges;
   private boolean closed;
   private @Nullable Future<?> nextStep;
@@ -134,7 +140,8 @@ public final class SelfCheckScheduler {
   private Duration runIfDueAndPublish(SelfCheckStore.Status seen) {
     SelfCheckStore.Status status = seen;
     publish(seen);
-    if (seen.dueAt() <= seen.now() && store.tryClaimRun(seen, seen.now() + interval.toMillis())) {
+    long dueAt = seen.dueAt() + (yieldsNextRun ? pause.toMillis() : 0);
+    if (dueAt <= seen.now() && store.tryClaimRun(seen, seen.now() + interval.toMillis())) {
       runCheck(seen.missing().orElse(0) > 0);
       status = store.readStatus().orElse(seen);
       publish(status);
@@ -162,6 +169,7 @@ public final class SelfCheckScheduler {
           new SelfCheckRun(
                   broker, receiver, store, settings.arrival().groupStart() == null, this::isClosed)
               .judgeAndSave(senders, pause);
+      yieldsNextRun = !losses.stillUndecided().isEmpty();
       findings.logResult(senders.keySet(), losses);
     } catch (RepairRefused refused) {
       findings.logNotChecked(String.valueOf(refused.getMessage()));

@@ -13,6 +13,7 @@ import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.names.TopicAndGroup;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.ProvisionedQueues;
 import io.bowline.rabbitmq.engine.topology.QueueTraits;
@@ -50,6 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -75,6 +77,7 @@ public final class RabbitAdmin
   private static final int MAX_CONCURRENT_TOPICS = 8;
 
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
+  private final Map<Member, TopicAndGroup> members = new WeakHashMap<>();
   private final RabbitTopicLookup topics;
   private final GroupQueueProvisioner groups;
   private final RabbitAudit audit;
@@ -410,6 +413,24 @@ public final class RabbitAdmin
             .filter(lane -> lane.getValue() == 0)
             .map(lane -> queues.get(lane.getKey()))
             .toList());
+  }
+
+  /** Remembers a member for as long as anything else refers to it. */
+  public void addMember(String topic, String group, Member member) {
+    synchronized (members) {
+      members.put(member, new TopicAndGroup(topic, group));
+    }
+  }
+
+  @Override
+  public List<Member> ownMembers(String topic, String group) {
+    TopicAndGroup wanted = new TopicAndGroup(topic, group);
+    synchronized (members) {
+      return members.entrySet().stream()
+          .filter(one -> one.getValue().equals(wanted))
+          .map(Map.Entry::getKey)
+          .toList();
+    }
   }
 
   @Override

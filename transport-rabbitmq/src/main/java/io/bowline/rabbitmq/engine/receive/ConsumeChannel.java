@@ -486,6 +486,12 @@ public final class ConsumeChannel {
     return consumerOf(lane).describeReachedLimit();
   }
 
+  boolean isEmptySince(int lane, long nanos) {
+    distributeToLanes(System.nanoTime());
+    LaneConsumer consumer = consumersByLane.get(lane);
+    return consumer != null && !lanesWithAcks.contains(lane) && consumer.isEmptySince(nanos);
+  }
+
   boolean hasSparePrefetch(int lane) {
     LaneConsumer consumer = consumersByLane.get(lane);
     return consumer != null && consumer.hasSparePrefetch();

@@ -321,6 +321,11 @@ final class LaneConsumer {
             window.unsettledCount()));
   }
 
+  /** Whether this consumer has run since a time, and has held no message. */
+  boolean isEmptySince(long nanos) {
+    return window.unsettledCount() == 0 && lastCreditGrantNanos - nanos < 0;
+  }
+
   boolean hasSparePrefetch() {
     return window.unsettledCount() <= window.prefetch() / 2;
   }
