@@ -58,7 +58,7 @@ final class GroupComparison {
     List<Sender> all = new ArrayList<>(chosen);
     others.forEach(other -> Databases.addUnlessKnown(all, other));
     Reconciliation.Options options =
-        new Reconciliation.Options(true, request.resendsPassed(), progress);
+        new Reconciliation.Options(true, request.resendsPassed(), progress, null);
     GroupComparison comparison =
         new GroupComparison(
             receiver, request, Reconciliation.begin(broker, receiver, all, options));

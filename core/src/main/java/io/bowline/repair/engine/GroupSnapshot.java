@@ -67,7 +67,11 @@ final class GroupSnapshot {
     WaitingLetters letters = new WaitingLetters(broker, receiver, options.mayReceiveLetters());
     lettersInDoubt.forEach(letters::presenceOf);
     WaitingMessages waiting = new WaitingMessages(receiver, options.progress());
-    waiting.readBroker(broker, isSecondLook);
+    // Nothing records when a letter was replayed, so only its id can show that it is on its way.
+    LogPositions positions = lettersInDoubt.isEmpty() ? options.positions() : null;
+    if (positions == null || !waiting.tryReadPositions(broker, positions, beganAt)) {
+      waiting.readBroker(broker, isSecondLook);
+    }
     GroupProgress progress = GroupProgress.read(receiver);
     waiting.readRetryStore();
     return new GroupSnapshot(letters, waiting, progress, beganAt, beganAtBySender);
@@ -98,7 +102,7 @@ final class GroupSnapshot {
   Presence presenceOf(Sender sender, Kept message, SentNumber sent) {
     OptionalInt lane = laneOf(sender, sent);
     long sentAt = Math.max(message.sentAt(), sent.recordedAt());
-    if (sentAt > beganAt(sender)) {
+    if (sentAt > beganAt(sender) || waiting.mayBeUnread(lane, sentAt + beganAt - beganAt(sender))) {
       return Presence.PRESENT;
     }
     return waiting
@@ -120,13 +124,14 @@ final class GroupSnapshot {
     boolean isAbsent =
         count.isPresent()
             ? MessageJudge.judgeCount(count.get(), () -> 1, isInReport) == Presence.ABSENT
-            : !waiting.isIncomplete();
+            : !hasUnreadBacklog(lane);
     return isAbsent ? Presence.ABSENT : Presence.UNKNOWN;
   }
 
   /** Whether a lane, or any if it is not known, has ready messages whose ids were not read. */
   boolean hasUnreadBacklog(OptionalInt lane) {
     return waiting.isIncomplete()
+        || waiting.mayBeUnread(lane, beganAt)
         || waiting.countOf(lane).filter(one -> one.ready() > 0).isPresent();
   }
 

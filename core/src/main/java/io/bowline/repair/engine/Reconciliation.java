@@ -71,10 +71,15 @@ public final class Reconciliation {
    *     their count does not decide. Otherwise they are undecided
    * @param doubtsOlderMembers whether a message is passed, and not only unchecked, if a member that
    *     records no reasons may have finished it
+   * @param positions those of earlier runs, by which a backlog in a log is judged; null to read it
    */
-  public record Options(boolean mayReceiveLetters, boolean doubtsOlderMembers, Progress progress) {
-    /** Touches no queue: for a service, and for pages that only show. */
-    public static final Options UNATTENDED = new Options(false, false, Progress.NONE);
+  public record Options(
+      boolean mayReceiveLetters,
+      boolean doubtsOlderMembers,
+      Progress progress,
+      @Nullable LogPositions positions) {
+    /** Touches no queue: for pages that only show. */
+    public static final Options UNATTENDED = new Options(false, false, Progress.NONE, null);
   }
 
   private Reconciliation(

@@ -130,15 +130,20 @@ public final class SelfCheckRun {
    *
    * @param senders by their names
    * @param settleTime younger messages are left to the next run
+   * @param positions the same for all runs of a replica
    * @throws RepairRefused as {@link Reconciliation#begin}
    */
-  public Losses judgeAndSave(Map<String, Sender> senders, Duration settleTime) {
+  public Losses judgeAndSave(
+      Map<String, Sender> senders, Duration settleTime, LogPositions positions) {
     SelfCheckStore.State before = store.readState();
     earlierVerdicts = before.unsettled();
     long deadline = broker.machine().clock().millis() + MAX_WORK_MILLIS;
     Reconciliation run =
         Reconciliation.begin(
-            broker, receiver, List.copyOf(senders.values()), Reconciliation.Options.UNATTENDED);
+            broker,
+            receiver,
+            List.copyOf(senders.values()),
+            new Reconciliation.Options(false, false, Progress.NONE, positions));
     senders
         .values()
         .forEach(
@@ -182,7 +187,8 @@ public final class SelfCheckRun {
 
   /** A proof of a loss stands, although this replica or this moment cannot repeat it. */
   private MessageVerdict verdictOf(JudgedMessage judged) {
-    return judged.verdict() == MessageVerdict.UNDECIDED
+    return (judged.verdict() == MessageVerdict.UNDECIDED
+                || judged.verdict() == MessageVerdict.ON_ITS_WAY)
             && earlierVerdicts.get(store.toStoredId(judged.id())) == MessageVerdict.MISSING
         ? MessageVerdict.MISSING
         : judged.verdict();

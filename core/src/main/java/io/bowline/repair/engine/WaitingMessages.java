@@ -33,12 +33,20 @@ final class WaitingMessages {
   /** How long a read of the backlog may bring nothing before the broker counts as unreachable. */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
+  /**
+   * So few positions of a lane are read anyway: the group may never pass a transaction's marker.
+   */
+  private static final int MAX_POSITIONS_READ = 4;
+
   private final Receiver receiver;
   private final Progress progress;
   private final IdSet ids = new IdSet();
 
   /** The ready messages, if the broker only counts them. */
   private @Nullable Backlog counted;
+
+  /** The group's positions, if they stand in for the ids of its backlog. */
+  private @Nullable LogPositions positions;
 
   private List<QueueReport> reports = List.of();
   private final Set<Integer> emptyLanes = new HashSet<>();
@@ -48,6 +56,23 @@ final class WaitingMessages {
   WaitingMessages(Receiver receiver, Progress progress) {
     this.receiver = receiver;
     this.progress = progress;
+  }
+
+  /** Looks up the group's positions in a log, and returns false if the ids must be read too. */
+  boolean tryReadPositions(Connected broker, LogPositions followed, long now) {
+    if (broker.transport().admin() instanceof LogInspection log) {
+      var unread = log.findUnreadPositions(receiver.topic(), receiver.group());
+      followed.update(unread, now);
+      if (unread.values().stream().anyMatch(one -> one.end() - one.first() > MAX_POSITIONS_READ)) {
+        positions = followed;
+      }
+    }
+    return positions != null;
+  }
+
+  /** Whether a message that was sent at a time may be in a backlog that was not read. */
+  boolean mayBeUnread(OptionalInt lane, long sentAt) {
+    return positions != null && sentAt > positions.passedUntil(lane);
   }
 
   /**

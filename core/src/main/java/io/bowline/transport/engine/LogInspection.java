@@ -3,9 +3,16 @@ package io.bowline.transport.engine;
 
 import io.bowline.audit.Fact;
 import io.bowline.transport.BacklogCursor;
+import java.util.Map;
 
 /** What the admin of a broker with a log can say about it, for a reconciliation. */
 public interface LogInspection {
+  /** The positions of a lane that a group has not acknowledged, without the end. */
+  record Unread(long first, long end) {}
+
+  /** Looks up what a group has not acknowledged of each lane, and reads no message. */
+  Map<Integer, Unread> findUnreadPositions(String topic, String group);
+
   /** Whether the broker keeps only the newest message of each key of a topic. */
   Fact<Boolean> isCompacted(String topic);
 

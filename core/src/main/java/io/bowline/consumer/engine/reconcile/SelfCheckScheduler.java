@@ -8,6 +8,7 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.StartAnswers;
 import io.bowline.engine.Threads;
 import io.bowline.gap.GapStore;
+import io.bowline.repair.engine.LogPositions;
 import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
@@ -52,6 +53,7 @@ public final class SelfCheckScheduler {
   private final SelfCheckStore store;
   private final ConsumerMeters meters;
   private final SelfCheckLog findings;
+  private final LogPositions positions = new LogPositions();
   private final Duration interval;
   private final Duration pause;
   private volatile double missing = Double.NaN;
@@ -168,7 +170,7 @@ public final class SelfCheckScheduler {
       SelfCheckRun.Losses losses =
           new SelfCheckRun(
                   broker, receiver, store, settings.arrival().groupStart() == null, this::isClosed)
-              .judgeAndSave(senders, pause);
+              .judgeAndSave(senders, pause, positions);
       yieldsNextRun = !losses.stillUndecided().isEmpty();
       findings.logResult(senders.keySet(), losses);
     } catch (RepairRefused refused) {

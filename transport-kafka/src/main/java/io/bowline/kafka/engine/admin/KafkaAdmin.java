@@ -44,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -289,6 +290,16 @@ public final class KafkaAdmin
         consumerFactory.apply(Map.of("isolation.level", "read_uncommitted")),
         unread,
         requestTimeout);
+  }
+
+  @Override
+  public Map<Integer, Unread> findUnreadPositions(String topic, String group) {
+    return new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout)
+        .fetchUnreadRanges(describeTopic(topic)).ranges().stream()
+            .collect(
+                Collectors.toMap(
+                    one -> one.partition().partition(),
+                    one -> new Unread(one.firstUnread(), one.end())));
   }
 
   @Override
