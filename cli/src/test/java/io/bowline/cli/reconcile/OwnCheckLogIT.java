@@ -3,6 +3,7 @@ package io.bowline.cli.reconcile;
 
 import static io.bowline.cli.reconcile.ReconcileVerdictsIT.assertHas;
 import static io.bowline.cli.reconcile.TestDatabase.Kind.POSTGRESQL;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -11,13 +12,16 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.cli.reconcile.ReconcileBrokersIT.Broker;
 import io.bowline.consumer.engine.reconcile.SelfCheckScheduler;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.LoggerFactory;
 
 /** A service logs what its own check finds, but cannot count as missing. */
@@ -47,10 +51,36 @@ final class OwnCheckLogIT {
     }
   }
 
+  @Test
+  void theRepairOfALossFromAnotherDatabaseNamesThatStore() {
+    TestDatabase sender = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(Shop.newMemoryBroker(), sender, new TestDatabase(POSTGRESQL))) {
+      shop.open().startBilling().bill("a").lose("b");
+
+      assertHas(
+          checkUntilLogged(shop, "To repair", sender.pool),
+          " --outbox-store $OUTBOX_STORE --resend");
+    }
+  }
+
+  @Test
+  void aWrongLoginOfASenderIsLoggedAtTheFirstCheckWithoutItsPassword() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      PGSimpleDataSource sender = new PGSimpleDataSource();
+      sender.setUrl(shop.sender.address);
+      sender.setUser("nobody");
+      sender.setPassword("top-secret");
+
+      String line = checkUntilLogged(shop, "its sender 1", sender);
+      assertHas(line, "nobody");
+      assertFalse(line.contains("top-secret"), line);
+    }
+  }
+
   /** Starts a member that checks itself often, and returns its first line with this text. */
-  private static String checkUntilLogged(Shop shop, String text) {
-    Logger log = (Logger) LoggerFactory.getLogger(SelfCheckScheduler.class);
-    log.setLevel(Level.INFO);
+  private static String checkUntilLogged(Shop shop, String text, DataSource... senders) {
+    Logger log = (Logger) LoggerFactory.getLogger("io.bowline");
+    ((Logger) LoggerFactory.getLogger(SelfCheckScheduler.class)).setLevel(Level.INFO);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.list = new CopyOnWriteArrayList<>();
     logged.start();
@@ -58,11 +88,16 @@ final class OwnCheckLogIT {
     Supplier<Optional<String>> line =
         () ->
             logged.list.stream()
+                .filter(one -> one.getLoggerName().contains("SelfCheck"))
                 .map(ILoggingEvent::getFormattedMessage)
                 .filter(one -> one.contains(shop.group) && one.contains(text))
                 .findFirst();
-    try (JdbcInbox inbox =
-        JdbcInbox.in(shop.receiver.pool, shop.group).reconcileEvery(Duration.ofMillis(1)).open()) {
+    JdbcInboxBuilder settings =
+        JdbcInbox.in(shop.receiver.pool, shop.group).reconcileEvery(Duration.ofMillis(1));
+    for (DataSource sender : senders) {
+      settings = settings.reconcileWith(sender);
+    }
+    try (JdbcInbox inbox = settings.open()) {
       shop.start(shop.billing(), Shop.invoicing(inbox));
       Patience.until("it is logged", () -> line.get().isPresent(), () -> logged.list);
       shop.stopBilling();

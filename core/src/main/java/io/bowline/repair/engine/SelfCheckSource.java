@@ -25,5 +25,8 @@ public interface SelfCheckSource {
   /** The outboxes that keep messages of a topic, by names that all replicas agree on. */
   Map<String, Sender> findSenders(String topic);
 
+  /** How many databases of senders the user has named. */
+  int countSenderDatabases();
+
   SelfCheckStore openCheckStore(String topic);
 }

@@ -19,14 +19,16 @@ final class SelfCheckLog {
   private final Logger log;
   private final String topic;
   private final String group;
+  private final int senderDatabases;
   private final Set<String> loggedStates = new HashSet<>();
   private String lastFailure = "see the log of the other replicas";
   private long lateHours = -1;
 
-  SelfCheckLog(Logger log, String topic, String group) {
+  SelfCheckLog(Logger log, String topic, String group, int senderDatabases) {
     this.log = log;
     this.topic = topic;
     this.group = group;
+    this.senderDatabases = senderDatabases;
   }
 
   private boolean isNew(String state) {
@@ -77,7 +79,12 @@ final class SelfCheckLog {
   }
 
   private String command() {
-    return "bowline reconcile $BROKER $STORE %s %s".formatted(topic, group);
+    StringBuilder command =
+        new StringBuilder("bowline reconcile $BROKER $STORE " + topic + " " + group);
+    for (int number = 1; number <= senderDatabases; number++) {
+      command.append(" --outbox-store $OUTBOX_STORE").append(number == 1 ? "" : "_" + number);
+    }
+    return command.toString();
   }
 
   void logNotChecked(String reason) {

@@ -90,7 +90,8 @@ public final class SelfCheckScheduler {
     this.source = source;
     this.store = source.openCheckStore(settings.topic());
     this.meters = meters;
-    this.findings = new SelfCheckLog(log, settings.topic(), settings.group());
+    this.findings =
+        new SelfCheckLog(log, settings.topic(), settings.group(), source.countSenderDatabases());
     this.interval = source.checkInterval();
     this.pause = Durations.min(interval, MAX_PAUSE);
   }

@@ -39,6 +39,7 @@ public final class JdbcSelfCheckSource implements SelfCheckSource {
   private final List<DataSource> senderDatabases;
   private final Duration interval;
   private final Set<Integer> reportedDatabases = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> failedDatabases = ConcurrentHashMap.newKeySet();
 
   /**
    * @param senderDatabases those beside the inbox's own
@@ -79,7 +80,28 @@ public final class JdbcSelfCheckSource implements SelfCheckSource {
     return senders;
   }
 
+  @Override
+  public int countSenderDatabases() {
+    return senderDatabases.size();
+  }
+
   private boolean isReadableOrLogged(DataSource sender, int number) {
+    try {
+      return areTablesReadableOrLogged(sender, number);
+    } catch (RuntimeException failure) {
+      if (failedDatabases.add(number)) {
+        log.warn(
+            "Group {} is not reconciled while the database of its sender {} fails. Check its"
+                + " address and login in bowline.inbox.senders or reconcileWith: {}",
+            inboxName,
+            number,
+            failure.getMessage());
+      }
+      throw failure;
+    }
+  }
+
+  private boolean areTablesReadableOrLogged(DataSource sender, int number) {
     return new JdbcTransactionRunner(sender)
         .run(
             "Looking for the tables of sender " + number,
