@@ -45,6 +45,12 @@ public final class TablesGrantsCommand extends Subcommand {
   private List<String> viewers = new ArrayList<>();
 
   @Option(
+      names = "--checker",
+      paramLabel = "ACCOUNT",
+      description = "An account for bowline.inbox.senders, which reads no body; may be repeated.")
+  private List<String> checkers = new ArrayList<>();
+
+  @Option(
       names = "--only",
       paramLabel = "SCRIPT",
       split = ",",
@@ -59,7 +65,7 @@ public final class TablesGrantsCommand extends Subcommand {
   public Integer call() {
     List<String> statements = WrongUsage.wrapIllegalArgument(this::listStatements);
     if (statements.isEmpty()) {
-      throw new WrongUsage("Name an account with --service, --operator or --viewer");
+      throw new WrongUsage("Name an account with --service, --operator, --viewer or --checker");
     }
     output.printResult(
         CommandOutput.fields("statements", statements), () -> statements.forEach(output::print));
@@ -71,7 +77,8 @@ public final class TablesGrantsCommand extends Subcommand {
     return Stream.of(
             services.stream().map(grants::forService),
             operators.stream().map(grants::forOperator),
-            viewers.stream().map(grants::forViewer))
+            viewers.stream().map(grants::forViewer),
+            checkers.stream().map(TableGrants::forChecker))
         .flatMap(lists -> lists)
         .flatMap(List::stream)
         .toList();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
@@ -23,12 +25,17 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads the messages that an outbox has sent to one topic and kept, in short transactions. Times
  * are milliseconds since 1970 by the database's clock. Thread-safe.
  */
 public final class JdbcKeptMessages implements KeptMessages {
+  private static final Logger log = LoggerFactory.getLogger(JdbcKeptMessages.class);
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(log);
+
   private static final int PAGE_ROWS = 2_000;
 
   /** The shortest id that its column may have truncated. */
@@ -68,6 +75,10 @@ public final class JdbcKeptMessages implements KeptMessages {
       List.of("bowline_outbox_sent", "bowline_outbox", "bowline_outbox_sent");
 
   private final JdbcTransactionRunner transactions;
+
+  /** For the column with bodies and headers, which another team's account may not read. */
+  private final JdbcTransactionRunner contents;
+
   private final String outbox;
   private final String topicColumn;
 
@@ -75,6 +86,14 @@ public final class JdbcKeptMessages implements KeptMessages {
 
   public JdbcKeptMessages(DataSource database, String outbox, String topic) {
     this.transactions =
+        new JdbcTransactionRunner(
+            database,
+            new RequiredTable(
+                OutboxTables.SENT_MESSAGES.name(),
+                "id, outbox, topic, key_name, message_id, appended_at, sent_at"),
+            new RequiredTable(
+                OutboxTables.PENDING_MESSAGES.name(), "outbox, topic, message_id, appended_at"));
+    this.contents =
         new JdbcTransactionRunner(
             database, OutboxTables.SENT_MESSAGES, OutboxTables.PENDING_MESSAGES);
     this.outbox = outbox;
@@ -112,7 +131,7 @@ public final class JdbcKeptMessages implements KeptMessages {
       List<Row> page =
           transactions.run(
               "Reading the kept messages of outbox " + outbox, t -> readPage(t, after, until));
-      List<Kept> ofTopic = page.stream().filter(Row::isOfTopic).map(Row::message).toList();
+      List<Kept> ofTopic = withWholeIds(page);
       if ((!ofTopic.isEmpty() && !visitor.test(ofTopic)) || page.size() < PAGE_ROWS) {
         return;
       }
@@ -124,17 +143,15 @@ public final class JdbcKeptMessages implements KeptMessages {
     transaction.forceIndexes();
     String table =
         transaction.dialect().withIndexHint("bowline_outbox_sent", "bowline_outbox_sent_old");
-    return withWholeIds(
-        transaction,
-        transaction.queryWithLimit(
-            SELECT_PAGE.formatted(table),
-            this::toRow,
-            outbox,
-            after.sentAt(),
-            until,
-            after.sentAt(),
-            after.rowId(),
-            PAGE_ROWS));
+    return transaction.queryWithLimit(
+        SELECT_PAGE.formatted(table),
+        this::toRow,
+        outbox,
+        after.sentAt(),
+        until,
+        after.sentAt(),
+        after.rowId(),
+        PAGE_ROWS);
   }
 
   /** Topics are compared here, since some collations treat different letters as equal. */
@@ -145,43 +162,61 @@ public final class JdbcKeptMessages implements KeptMessages {
         topicColumn.equals(row.getString(6)));
   }
 
-  /** The column truncates a long id, and has a question mark for a NUL character. */
-  private static List<Row> withWholeIds(Transaction transaction, List<Row> rows)
-      throws SQLException {
-    List<Row> whole = new ArrayList<>();
-    for (Row row : rows) {
-      Kept kept = row.message;
-      if (row.isOfTopic
-          && (kept.id().length() >= MIN_TRUNCATED_ID_CHARS || kept.id().contains("?"))) {
-        String id =
-            readMessage(transaction, kept.rowId())
-                .flatMap(stored -> stored.message().id())
-                .orElse(kept.id());
-        kept =
-            new Kept(
-                kept.rowId(), id, kept.idColumn(), kept.key(), kept.appendedAt(), kept.sentAt());
-      }
-      whole.add(new Row(kept, row.isOfTopic));
+  /** The topic's messages. The column truncates a long id, and has a question mark for a NUL. */
+  private List<Kept> withWholeIds(List<Row> rows) {
+    List<Kept> kept = rows.stream().filter(Row::isOfTopic).map(Row::message).toList();
+    if (kept.stream().noneMatch(JdbcKeptMessages::mayLackWholeId)) {
+      return kept;
     }
-    return whole;
+    try {
+      return contents.run(
+          "Reading long ids of outbox " + outbox,
+          transaction -> {
+            transaction.forceIndexes();
+            List<Kept> whole = new ArrayList<>();
+            for (Kept one : kept) {
+              whole.add(mayLackWholeId(one) ? readWholeId(transaction, one) : one);
+            }
+            return whole;
+          });
+    } catch (UnreadableTable denied) {
+      if (THROTTLED_LOG.allows(outbox)) {
+        log.warn(
+            "Messages of outbox {} are not checked if their ids have a question mark or at least {}"
+                + " characters. Only an account that may read the bodies can see those ids",
+            outbox,
+            MIN_TRUNCATED_ID_CHARS);
+      }
+      return kept.stream().filter(one -> !mayLackWholeId(one)).toList();
+    }
+  }
+
+  private static boolean mayLackWholeId(Kept kept) {
+    return kept.id().length() >= MIN_TRUNCATED_ID_CHARS || kept.id().contains("?");
+  }
+
+  private static Kept readWholeId(Transaction transaction, Kept kept) throws SQLException {
+    String id =
+        readMessage(transaction, kept.rowId())
+            .flatMap(stored -> stored.message().id())
+            .orElse(kept.id());
+    return new Kept(
+        kept.rowId(), id, kept.idColumn(), kept.key(), kept.appendedAt(), kept.sentAt());
   }
 
   @Override
   public List<Kept> find(Collection<String> ids) {
     Set<String> columns = ids.stream().map(RowKey::truncateName).collect(Collectors.toSet());
-    return transactions
-        .run(
+    List<Row> rows =
+        transactions.run(
             "Looking for kept messages of outbox " + outbox,
             transaction -> {
               transaction.forceIndexes();
-              return withWholeIds(
-                  transaction,
-                  SqlInClause.queryInParts(
-                      transaction, SELECT_BY_IDS, this::toRow, List.copyOf(columns), outbox));
-            })
-        .stream()
-        .filter(row -> row.isOfTopic && columns.contains(row.message.idColumn()))
-        .map(Row::message)
+              return SqlInClause.queryInParts(
+                  transaction, SELECT_BY_IDS, this::toRow, List.copyOf(columns), outbox);
+            });
+    return withWholeIds(rows).stream()
+        .filter(one -> columns.contains(one.idColumn()))
         .sorted(Comparator.comparingLong(Kept::rowId))
         .toList();
   }
@@ -198,7 +233,7 @@ public final class JdbcKeptMessages implements KeptMessages {
 
   @Override
   public List<Optional<Stored>> readFirst(List<Long> rowIds, long maxBytes) {
-    return transactions.run(
+    return contents.run(
         "Reading kept messages of outbox " + outbox,
         transaction -> {
           transaction.forceIndexes();

@@ -2,11 +2,11 @@
 package io.bowline.jdbc.engine.repair;
 
 import io.bowline.gap.GapStore;
-import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.engine.inbox.JdbcSelfCheckStore;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.tables.TableGrants;
 import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.SelfCheckSource;
 import io.bowline.repair.engine.SelfCheckStore;
@@ -124,7 +124,7 @@ public final class JdbcSelfCheckSource implements SelfCheckSource {
           address,
           inboxName,
           table.name(),
-          String.join(" ", JdbcSchema.grants("outbox").forViewer("ACCOUNT")));
+          String.join(" ", TableGrants.forChecker("ACCOUNT")));
     }
   }
 

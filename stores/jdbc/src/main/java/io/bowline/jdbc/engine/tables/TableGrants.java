@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.tables;
 import io.bowline.engine.LogSafeText;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The statements that give accounts their rights on Bowline's tables, in every database. Pure. */
 public final class TableGrants {
@@ -48,12 +49,30 @@ public final class TableGrants {
     return tables.stream().map(table -> grant(false, table, account)).toList();
   }
 
-  private static String grant(boolean mayChange, String table, String account) {
+  /** Another team's service may compare its inbox with an outbox, and reads no body or header. */
+  public static List<String> forChecker(String account) {
+    requireAccount(account);
+    String columns = " (id, outbox, topic, key_name, message_id, appended_at";
+    return Stream.of(
+            columns + ") on bowline_outbox",
+            " on bowline_outbox_lane",
+            " on bowline_outbox_number",
+            " on bowline_outbox_relay",
+            columns + ", sent_at) on bowline_outbox_sent")
+        .map(what -> "grant select%s to %s;".formatted(what, account))
+        .toList();
+  }
+
+  private static void requireAccount(String account) {
     if (!ACCOUNT.matcher(account).matches()) {
       throw new IllegalArgumentException(
           "%s is no name of an account. Write it as in SQL, such as shop, \"shop-eu\" or 'shop'@'%%'"
               .formatted(LogSafeText.formatName(account)));
     }
+  }
+
+  private static String grant(boolean mayChange, String table, String account) {
+    requireAccount(account);
     return "grant %s on %s to %s;"
         .formatted(mayChange ? "select, insert, update, delete" : "select", table, account);
   }
