@@ -9,6 +9,7 @@ import io.bowline.cli.gaps.GapDismissCommand;
 import io.bowline.cli.gaps.GapResendCommand;
 import io.bowline.cli.gaps.GapsCommand;
 import io.bowline.cli.gaps.MessageDismissCommand;
+import io.bowline.cli.gaps.RepairCommand;
 import io.bowline.cli.letters.DeadLetterCorrectCommand;
 import io.bowline.cli.letters.DeadLetterDiscardCommand;
 import io.bowline.cli.letters.DeadLetterListCommand;
@@ -166,6 +167,7 @@ public final class Main implements Runnable {
     commands.put("find", () -> new FindCommand(terminal));
     commands.put("console", () -> new ConsoleCommand(terminal));
     commands.put("reconcile", () -> new ReconcileCommand(terminal));
+    commands.put("repair", () -> new RepairCommand(terminal));
     commands.put("gaps", () -> new GapsCommand(terminal));
     commands.put("gap", () -> gapCommands(terminal));
     commands.put("dead-letters", () -> deadLetterCommands(terminal));

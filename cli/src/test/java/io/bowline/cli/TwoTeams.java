@@ -30,11 +30,13 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A shop with an outbox and a billing service with an inbox, which share only the broker. */
 final class TwoTeams implements AutoCloseable {
@@ -65,9 +67,10 @@ final class TwoTeams implements AutoCloseable {
   final Bowline billing;
   final Transport plain;
 
-  private final HikariDataSource shopTables;
-  private final HikariDataSource billingTables;
-  private final JdbcOutbox outbox;
+  final HikariDataSource shopTables;
+  final HikariDataSource billingTables;
+  final JdbcOutbox outbox;
+  private final String shopAddress;
   private final List<JdbcInbox> inboxes = new ArrayList<>();
 
   TwoTeams(Broker broker) throws SQLException {
@@ -81,7 +84,8 @@ final class TwoTeams implements AutoCloseable {
     shopTables = newDatabase(shopHasPostgres);
     billingTables = newDatabase(!shopHasPostgres);
     outbox = JdbcOutbox.in(shopTables, "shop");
-    shop = Patience.connect(shopLogin.apply(new Names(topic, group)));
+    shopAddress = shopLogin.apply(new Names(topic, group));
+    shop = Patience.connect(shopAddress);
     billing = Patience.connect(billingLogin.apply(new Names(topic, group)));
     plain = Transports.open(Patience.config(broker.address()));
   }
@@ -203,6 +207,29 @@ final class TwoTeams implements AutoCloseable {
         .map(gap -> "%d:%d-%d %s".formatted(gap.lane(), gap.from(), gap.to(), gap.state()))
         .sorted()
         .toList();
+  }
+
+  /** The command that {@code bowline gaps} prints with billing's database alone. */
+  String readRepairCommand() {
+    Shell.Result gaps = Shell.run("gaps", billingTables.getJdbcUrl(), topic, group);
+    return gaps.out()
+        .lines()
+        .map(String::strip)
+        .filter(line -> line.startsWith("bowline repair"))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(gaps));
+  }
+
+  /** Runs a printed command with the shop's database and its login at the broker. */
+  Shell.Result runAsShop(String command) {
+    Map<String, String> variables =
+        Map.of("\"$BROKER\"", shopAddress, "\"$OUTBOX_STORE\"", shopTables.getJdbcUrl());
+    return Shell.run(
+        Shell.patient(
+            Stream.of(command.split(" "))
+                .skip(1)
+                .map(word -> variables.getOrDefault(word, word))
+                .toArray(String[]::new)));
   }
 
   @Override

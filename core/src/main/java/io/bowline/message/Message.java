@@ -14,6 +14,7 @@ import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.HeaderNameSanitizer;
 import io.bowline.message.engine.KeylessEventCheck;
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.message.engine.StampCodec;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -44,7 +45,11 @@ public final class Message {
   private static final KeylessEventCheck KEYLESS_EVENTS = new KeylessEventCheck();
 
   private static final Set<String> UNCOPIED_HEADERS =
-      Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR, FormerIdSuffix.HEADER);
+      Set.of(
+          DeadLetterHeaders.REPLAY_FOR,
+          DeadLetterHeaders.REPLAY_NOT_FOR,
+          ResentCopies.ORIGINAL,
+          FormerIdSuffix.HEADER);
   private static final byte[] NO_BODY = {};
 
   private final TopicIdAndKey topicIdAndKey;

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * The address of a SQL database, a MongoDB or a Redis, with its login. It opens the stores there.
  * Thread-safe.
  */
-public final class StoreConnector implements Store {
+public final class StoreConnector implements Store, AutoCloseable {
   /**
    * Matches the certificate options that mongosh and the drivers of other languages support, but
    * MongoDB's Java driver ignores.
@@ -221,7 +221,8 @@ public final class StoreConnector implements Store {
     return ((PlacementStore.Source) gaps).placements().orElseThrow();
   }
 
-  synchronized void close() {
+  @Override
+  public synchronized void close() {
     if (pool != null) {
       pool.close();
     }

@@ -16,6 +16,7 @@ import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.Resent;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.repair.engine.RepairRequest;
 import io.bowline.repair.engine.Resender;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -194,9 +195,27 @@ final class GapPages {
       PageContext page, GroupGaps groupGaps, Function<Gap, Map<String, Object>> outboxesOfGap) {
     Optional<GapVerdicts> read = readVerdicts(page, groupGaps);
     GapVerdicts verdicts = read.orElse(GapVerdicts.NONE);
+    List<Gap> unrepairable =
+        groupGaps.gaps().stream()
+            .filter(gap -> !verdicts.isSettled(gap) && !verdicts.needsResend(gap))
+            .toList();
+    List<RepairRequest> repairs =
+        page.queryWithCache(
+                groupGaps.store.queryCache(),
+                List.of("repairs", unrepairable),
+                PageContext.DEFAULT_CACHE_TIME,
+                () -> groupGaps.store.store().readRepairRequests(unrepairable))
+            .orElse(List.of());
     return groupGaps.group.toModel(
         "answered",
         read.isPresent(),
+        "repairs",
+        repairs.stream()
+            .map(
+                one -> PageView.model("introduction", one.introduction(), "command", one.command()))
+            .toList(),
+        "hasRepairs",
+        !repairs.isEmpty(),
         "noVerdicts",
         verdicts.whyNone() == null ? null : page.formatter.formatLine(verdicts.whyNone()),
         "unchecked",

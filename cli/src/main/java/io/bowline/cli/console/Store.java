@@ -3,7 +3,11 @@ package io.bowline.cli.console;
 
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.SqlOutboxes;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.repair.engine.RepairRequest;
+import java.util.List;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
@@ -41,6 +45,15 @@ public interface Store {
   /** The address of a Redis, with its password. */
   default String redisAddress() {
     return address();
+  }
+
+  /** What the senders of some gaps of a group must run; nothing unless this store has its inbox. */
+  default List<RepairRequest> readRepairRequests(List<Gap> gaps) {
+    if (kind() != Kind.SQL || gaps.stream().noneMatch(RepairRequest::covers)) {
+      return List.of();
+    }
+    Gap any = gaps.getFirst();
+    return RepairRequest.read(JdbcRepair.openReceiver(database(), any.topic(), any.group()), gaps);
   }
 
   /** Runs a query on the gap store at this address. */

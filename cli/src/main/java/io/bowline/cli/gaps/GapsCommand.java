@@ -13,6 +13,7 @@ import io.bowline.engine.Plural;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.repair.engine.RepairRequest;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,10 +41,12 @@ import picocli.CommandLine.Parameters;
           + " an",
       "earlier and a later message of it, so not for a loss during a restart. bowline gap takes the"
           + " ID.",
+      "For a group with an inbox, it prints the command with which each sender repairs the loss.",
       "JSON: topic, group, fine; missing[] with id, state, lane, source, epoch (hexadecimal),",
       "from, to, count, since, resentAt or null, keys[] (key, from, to); chains[] with lane,"
           + " source,",
-      "epoch, base, watermark, duplicates; unchecked[] with what, why.",
+      "epoch, base, watermark, duplicates; unchecked[] with what, why; repairs[] with source,"
+          + " command.",
       "",
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
@@ -72,10 +75,11 @@ public final class GapsCommand extends Subcommand.StoreCommand {
     boolean fine =
         facts.isGroupInStore()
             && facts.openGaps().stream().noneMatch(GapsCommand::isReportedAsLost);
+    List<RepairRequest> repairs = store.connector().readRepairRequests(facts.openGaps());
     if (output.isJson()) {
-      output.printJsonDocument(toJson(facts, fine));
+      output.printJsonDocument(toJson(facts, fine, repairs));
     } else if (facts.isGroupInStore()) {
-      printGaps(facts);
+      printGaps(facts, repairs);
     } else {
       output.print(ReportedGaps.unknown(topic, group));
     }
@@ -87,7 +91,7 @@ public final class GapsCommand extends Subcommand.StoreCommand {
     return gap.state() == Gap.State.GAP;
   }
 
-  private void printGaps(GroupGapSnapshot facts) {
+  private void printGaps(GroupGapSnapshot facts, List<RepairRequest> repairs) {
     Map<Integer, List<ChainState>> lanes = facts.chainsByLane();
     List<Gap> missed = facts.openGaps();
     if (!missed.isEmpty()) {
@@ -107,8 +111,14 @@ public final class GapsCommand extends Subcommand.StoreCommand {
       if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
         output.printToStderr("The gaps of a truncated lane may include messages that were handled");
       }
-      if (missed.stream().anyMatch(one -> isReportedAsLost(one) && !ReportedGaps.namesAll(one))) {
+      if (repairs.isEmpty()
+          && missed.stream()
+              .anyMatch(one -> isReportedAsLost(one) && !ReportedGaps.namesAll(one))) {
         output.printToStderr("KEYS are incomplete: " + ReportedGaps.UNNAMED);
+      }
+      for (RepairRequest repair : repairs) {
+        output.print(repair.introduction());
+        output.print("  " + repair.command());
       }
     }
     if (showChains) {
@@ -165,7 +175,8 @@ public final class GapsCommand extends Subcommand.StoreCommand {
     return from == to ? "" + from : from + ".." + to;
   }
 
-  private Map<String, @Nullable Object> toJson(GroupGapSnapshot facts, boolean fine) {
+  private Map<String, @Nullable Object> toJson(
+      GroupGapSnapshot facts, boolean fine, List<RepairRequest> repairs) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
     facts
         .chainsByLane()
@@ -179,6 +190,10 @@ public final class GapsCommand extends Subcommand.StoreCommand {
         fine,
         "missing",
         facts.openGaps().stream().map(one -> toJson(one, facts)).toList(),
+        "repairs",
+        repairs.stream()
+            .map(one -> CommandOutput.fields("source", one.source(), "command", one.command()))
+            .toList(),
         "unchecked",
         output.uncheckedToJson(facts.lossDetectionCaveats()),
         "chains",

@@ -9,6 +9,7 @@ import io.bowline.repair.engine.KeptMessages.Kept;
 import io.bowline.repair.engine.Progress;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
+import io.bowline.repair.engine.RepairRequest;
 import io.bowline.repair.engine.ResendSelection;
 import io.bowline.repair.engine.Resender;
 import io.bowline.repair.engine.Sender;
@@ -107,6 +108,20 @@ public final class GroupCopies {
               + " in parts, the oldest first, each with --since and --until");
     }
     return resend(selection, operator);
+  }
+
+  /**
+   * Resends what a group has asked for. The sender's login need not be allowed to see that group.
+   *
+   * @throws RepairRefused for a compacted topic, or another broker than that of the senders
+   */
+  public static Resender.Result resendRequested(
+      Bowline bowline, RepairRequest request, ResendSelection selection, Operator operator) {
+    List<Sender> senders = selection.senders();
+    String topic = request.topic();
+    RepairConditions.requireBroker(connectionOf(bowline), topic, request.group(), null, senders);
+    return new GroupCopies(bowline, senders.getFirst(), topic, request.group())
+        .resend(selection, operator);
   }
 
   private Resender.Result resend(ResendSelection selection, Operator operator) {

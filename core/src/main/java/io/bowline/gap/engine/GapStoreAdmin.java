@@ -67,13 +67,13 @@ public final class GapStoreAdmin {
   public static Predicate<Gap> readDismissals(GapStore store, String topic, String group) {
     Map<Integer, List<ChainState>> lanes = store.read(topic, GROUP_PREFIX + group);
     return gap ->
-        dismissedRangesOfChain(lanes.getOrDefault(gap.lane(), List.of()), gap).stream()
+        dismissedRangesOfChain(lanes.getOrDefault(gap.lane(), List.of()), gap.chain()).stream()
             .anyMatch(range -> range.from() <= gap.from() && gap.to() <= range.to());
   }
 
-  private static List<Range> dismissedRangesOfChain(List<ChainState> chains, Gap gap) {
+  private static List<Range> dismissedRangesOfChain(List<ChainState> chains, Gap.Chain id) {
     return chains.stream()
-        .filter(chain -> chain.epoch() == gap.epoch() && chain.source().equals(gap.source()))
+        .filter(chain -> chain.epoch() == id.epoch() && chain.source().equals(id.source()))
         .flatMap(chain -> chain.explained().stream())
         .toList();
   }
@@ -94,40 +94,47 @@ public final class GapStoreAdmin {
     if (open.isEmpty()) {
       return false;
     }
-    for (int tried = 0; tried < MAX_SAVE_ATTEMPTS; tried++) {
-      Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
-      if (store.save(
-          claim,
-          List.of(toDismissalState(gap, dismissedRangesOfChain(claim.chains(), gap), open)))) {
-        return true;
-      }
-    }
-    throw new IllegalStateException(
-        "Dismissing %s: others dismissed gaps of its lane %d times meanwhile. Try again"
-            .formatted(gap, MAX_SAVE_ATTEMPTS));
+    closeNumbers(
+        store, gap.chain(), open.stream().map(one -> new Range(one.from(), one.to())).toList());
+    return true;
   }
 
   /**
-   * Builds the state with the dismissed ranges of a chain. Earlier ranges are dropped first to make
-   * room, so that the new ones are kept even if they are the lowest.
+   * Records that a group no longer waits for some numbers. A gap closes when all its numbers are
+   * recorded.
+   */
+  public static void closeNumbers(GapStore store, Gap.Chain chain, List<Range> numbers) {
+    GroupLane lane = new GroupLane(chain.topic(), GROUP_PREFIX + chain.group(), chain.lane());
+    for (int tried = 0; tried < MAX_SAVE_ATTEMPTS; tried++) {
+      Claim claim = store.claim(lane);
+      List<Range> earlier = dismissedRangesOfChain(claim.chains(), chain);
+      if (store.save(claim, List.of(toDismissalState(chain, earlier, numbers)))) {
+        return;
+      }
+    }
+    throw new IllegalStateException(
+        "Closing numbers of %s: others dismissed gaps of its lane %d times meanwhile. Try again"
+            .formatted(chain, MAX_SAVE_ATTEMPTS));
+  }
+
+  /**
+   * Builds the state with the dismissed ranges of a chain. If there are too many, the lowest
+   * earlier ones make room, so that the new ones are kept even if they are lower.
    */
   private static ChainState toDismissalState(
-      Gap gapOfChain, List<Range> earlierDismissals, List<Gap> newDismissals) {
-    NumberRangeSet numbers = new NumberRangeSet();
-    earlierDismissals.stream()
-        .skip(
-            Math.max(
-                0,
-                earlierDismissals.size() + newDismissals.size() - ResolvedSequenceSet.MAX_RANGES))
-        .forEach(range -> numbers.add(range.from(), range.to()));
-    newDismissals.forEach(gap -> numbers.add(gap.from(), gap.to()));
+      Gap.Chain chain, List<Range> earlier, List<Range> added) {
+    NumberRangeSet numbers = NumberRangeSet.of(earlier);
+    added.forEach(range -> numbers.add(range.from(), range.to()));
+    earlier.stream()
+        .takeWhile(_ -> numbers.rangeCount() > ResolvedSequenceSet.MAX_RANGES)
+        .forEach(range -> numbers.remove(range.from(), range.to()));
     return new ChainState(
-        gapOfChain.source(),
-        gapOfChain.epoch(),
+        chain.source(),
+        chain.epoch(),
         new Extent(1, 0, true),
         List.of(),
         List.of(),
-        numbers.ranges(),
+        numbers.lowestRanges(ResolvedSequenceSet.MAX_RANGES),
         List.of(),
         Counts.NONE);
   }

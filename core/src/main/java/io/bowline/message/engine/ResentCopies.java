@@ -1,10 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.engine.PercentEncoder;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import java.net.URLDecoder;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /**
  * The form of a kept message that is sent again to one group. It is addressed as a replay is, but
@@ -14,6 +23,9 @@ import java.util.Set;
 public final class ResentCopies {
   /** What {@link DeadLetterHeaders#REPLAY_FOR} has in the place of a run. It must never change. */
   public static final String NO_RUN = "null";
+
+  /** The header with the source and the lost numbers of a copy's original. */
+  public static final String ORIGINAL = "bowline-resent-original";
 
   private static final Set<String> REPLAY_HEADERS =
       Set.of(
@@ -29,6 +41,39 @@ public final class ResentCopies {
   public static Message addressTo(String group, Message kept) {
     return kept.withoutHeaders(REPLAY_HEADERS::contains)
         .header(DeadLetterHeaders.REPLAY_FOR, group + " " + NO_RUN);
+  }
+
+  /** The value of {@link #ORIGINAL}, as in {@code 19aa3c5e8d01f2:7:3;shop}. */
+  public static String formatOriginal(String source, List<LostNumbers> numbers) {
+    return numbers.stream().map(LostNumbers::toString).collect(Collectors.joining(","))
+        + ";"
+        + PercentEncoder.encode(source);
+  }
+
+  /** Visits the source and the numbers that a copy for this group replaces; none for any other. */
+  public static void forEachOriginal(
+      String group, Received message, BiConsumer<String, LostNumbers> visitor) {
+    String original = message.headers().get(ORIGINAL);
+    if (original == null
+        || message.stampMismatched()
+        || message.stamp().filter(by -> by.source().equals(ReplayGroups.of(group))).isEmpty()
+        || !(group + " " + NO_RUN).equals(message.headers().get(DeadLetterHeaders.REPLAY_FOR))) {
+      return;
+    }
+    String[] parts = original.split(";", -1);
+    Optional<String> source = parts.length < 2 ? Optional.empty() : decode(parts[1]);
+    for (String numbers : parts[0].split(",", -1)) {
+      source.ifPresent(
+          name -> LostNumbers.parse(numbers).ifPresent(one -> visitor.accept(name, one)));
+    }
+  }
+
+  private static Optional<String> decode(String text) {
+    try {
+      return Optional.of(URLDecoder.decode(text, UTF_8));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
   }
 
   /** Whether the headers of an outgoing message, with its stamp, are those of such a copy. */

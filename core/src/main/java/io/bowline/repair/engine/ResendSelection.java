@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.repair.engine;
 
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.repair.engine.JudgedMessage.Original;
 import io.bowline.repair.engine.KeptMessages.Kept;
 import java.util.ArrayList;
@@ -37,6 +38,9 @@ public final class ResendSelection {
 
     /** A letter's copy may be corrected, so it is sent instead of the kept message. */
     final Map<Long, String> lettersByRow = new HashMap<>();
+
+    /** The header {@link ResentCopies#ORIGINAL} of the copies that close lost numbers. */
+    final Map<Long, String> originalsByRow = new HashMap<>();
 
     private final Map<String, OfKey> keys = new LinkedHashMap<>();
     String source = "";
@@ -93,6 +97,13 @@ public final class ResendSelection {
     add(sender, message.rowId(), message.key(), source);
   }
 
+  /** Adds a kept message whose copy gets this header {@link ResentCopies#ORIGINAL}. */
+  void addReplacing(Sender sender, Kept message, String source, String original) {
+    add(sender, message.rowId(), message.key(), source)
+        .originalsByRow
+        .put(message.rowId(), original);
+  }
+
   private OfSender add(Sender sender, long row, String key, String source) {
     OfSender some = kept.computeIfAbsent(sender, first -> new OfSender());
     some.rows.add(row);
@@ -105,6 +116,11 @@ public final class ResendSelection {
           (earlier, one) -> new OfKey(Math.min(earlier.firstRow, row), earlier.messages + 1));
     }
     return some;
+  }
+
+  /** The outboxes of which messages are selected. */
+  public List<Sender> senders() {
+    return List.copyOf(kept.keySet());
   }
 
   public long size() {

@@ -3,6 +3,7 @@ package io.bowline.repair.engine;
 
 import io.bowline.message.Message;
 import io.bowline.message.engine.AppendOrigin;
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.repair.engine.GroupResender.ConfirmedCopy;
 import io.bowline.repair.engine.KeptMessages.Stored;
@@ -123,7 +124,12 @@ public final class Resender {
       Optional<Message> message = letter == null ? stored.map(Stored::message) : readCopy(letter);
       AppendOrigin origin =
           stored.map(one -> new AppendOrigin(some.source, one.appendedAt())).orElse(null);
-      send(message.map(one -> one.withAppendOrigin(origin)), sender);
+      String original = some.originalsByRow.get(some.rows.get(i));
+      send(
+          message
+              .map(one -> original == null ? one : one.header(ResentCopies.ORIGINAL, original))
+              .map(one -> one.withAppendOrigin(origin)),
+          sender);
     }
     awaitAndRecordCopies(sender);
   }

@@ -12,6 +12,7 @@ public final class GapReportingComponents {
   final GapMeters meters;
   final OpenGapView view;
   final GapReporter reporter;
+  final RepairCommandLog repairCommands;
   final BrokerLossTracker losses;
   final LostCommitGuard lostCommits;
   final LaneEndProofs laneEndProofs = new LaneEndProofs();
@@ -28,6 +29,7 @@ public final class GapReportingComponents {
     this.meters = meters;
     view = new OpenGapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
+    repairCommands = new RepairCommandLog(settings, threads::execute);
     losses = new BrokerLossTracker(settings, reporter, view, clock);
     lostCommits = new LostCommitGuard(settings, hasInbox, meters);
     meters.registerGauges(view);

@@ -440,7 +440,7 @@ final class DatabaseDrillIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"reconcile", "gap resend"})
+  @ValueSource(strings = {"repair", "reconcile", "gap resend"})
   void messagesThatTheBrokerLosesPageAndAreResent(String command) throws Exception {
     WatchedShop shop = startServers("broker-loss-" + command.replace(' ', '-'), "rabbitmq");
     shop.openWithSender();
@@ -459,7 +459,12 @@ final class DatabaseDrillIT {
     String gaps = runbook.run(LIST_GAPS, 1);
     String audit = runbook.run("bowline audit \"$BROKER\" orders", 1); // one node is too few
     assertFalse(audit.contains("tag monitoring"), audit);
-    if (command.equals("reconcile")) {
+    if (command.equals("repair")) {
+      runbook.require("the command that `bowline gaps` has printed");
+      shop.operator().set("OUTBOX_STORE", shop.outboxAddress());
+      runbook.runPrinted(gaps, "bowline repair", 0);
+      shop.awaitBilled();
+    } else if (command.equals("reconcile")) {
       reconcile(shop, runbook, RESEND, 0);
       shop.awaitBilled();
       reconcile(shop, runbook, "", 0);
