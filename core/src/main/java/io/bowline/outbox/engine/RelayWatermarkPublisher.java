@@ -5,6 +5,7 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.message.Watermark;
 import io.bowline.message.engine.RelayWatermark;
 import io.bowline.move.engine.BrokerIdentity;
@@ -64,6 +65,7 @@ final class RelayWatermarkPublisher {
   private static final int MAX_TOPICS = 10_000;
 
   private final Connected broker;
+  private final SteadyClock clock;
   private final RecordedChains store;
   private final String outboxLabel;
   private final Executor threads;
@@ -103,6 +105,7 @@ final class RelayWatermarkPublisher {
       Executor threads,
       BooleanSupplier repeatsForAll) {
     this.broker = broker;
+    this.clock = broker.machine().clock();
     this.store = store;
     this.outboxLabel = outboxLabel;
     this.threads = threads;
@@ -112,7 +115,7 @@ final class RelayWatermarkPublisher {
   }
 
   private long nowNanos() {
-    return broker.machine().clock().nanos();
+    return clock.nanos();
   }
 
   private synchronized TopicState stateOf(String topic) {
