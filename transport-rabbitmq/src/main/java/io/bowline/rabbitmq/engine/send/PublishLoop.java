@@ -19,6 +19,7 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -367,7 +368,8 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
         topics.evictFromCache(topic);
       }
     }
-    if (code != 0 && code != AMQP.REPLY_SUCCESS) {
+    // A relay needs no right to its watermarks' topic, and logs a refusal once.
+    if (code != 0 && code != AMQP.REPLY_SUCCESS && !WatermarkTopics.isWatermarkTopic(topic)) {
       throttledLog.warnFor(
           "ended " + code,
           "RabbitMQ at {} closed a channel for publishing to {}: {}",
