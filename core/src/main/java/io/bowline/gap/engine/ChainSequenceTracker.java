@@ -6,6 +6,8 @@ import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.Gap.State;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.message.Received;
+import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.NumberRangeSet;
 import java.util.List;
 import java.util.Objects;
@@ -94,23 +96,51 @@ final class ChainSequenceTracker {
     baselineSearch = null;
   }
 
-  /** Expects all numbers of a chain of which nothing has arrived. */
-  void expectFromStart() {
-    baselineSearch = null;
-    noLongerExpectedNumbers.restartAt(1);
-    nextExpectedNumber = 1;
+  private boolean lacksBaseline() {
+    return baselineSearch != null || noLongerExpectedNumbers.firstTrackedNumber() == 0;
+  }
+
+  /** Whether it matters from which number on the group is owed this chain. */
+  boolean hasUncheckedNumbers() {
+    return lacksBaseline() || noLongerExpectedNumbers.firstTrackedNumber() > 1;
+  }
+
+  /**
+   * Saves which numbers a relay's message skips before the baseline, since a watermark may show
+   * later that they were owed. Call it before {@link #onMessageArrived}.
+   */
+  void rememberSkippedNumbers(Received message, LaneNumber number) {
+    if (!lacksBaseline() || noLongerExpectedNumbers.completedNumbers() == null) {
+      return;
+    }
+    long from = Math.max(1, nextExpectedNumber);
+    long to = firstExpectedNumber(number) - 1;
+    if (from <= to && AppendOrigin.of(message).isPresent()) {
+      noLongerExpectedNumbers.markNotExpected(new Range(from, to));
+    }
   }
 
   /**
    * Handles the proof that these confirmed numbers cannot arrive any more. They are only the
    * highest ones, so if none of them has arrived, the loss begins behind the last arrival.
+   *
+   * @param firstOwed from this number on, the state shows every arrival, also before the baseline
    */
-  void onReadBeyond(List<Range> confirmed, long nowMillis) {
-    if (baselineSearch != null || noLongerExpectedNumbers.firstTrackedNumber() == 0) {
-      return;
+  void onReadBeyond(List<Range> confirmed, long firstOwed, long nowMillis) {
+    long highest = confirmed.getLast().to();
+    if (lacksBaseline()) {
+      if (firstOwed > highest) {
+        return;
+      }
+      baselineSearch = null;
+      nextExpectedNumber = Math.max(nextExpectedNumber, firstOwed);
+      noLongerExpectedNumbers.restartAt(nextExpectedNumber);
     }
     long lowest = Math.min(nextExpectedNumber, confirmed.getFirst().from());
-    long highest = confirmed.getLast().to();
+    for (Range skipped : noLongerExpectedNumbers.expectSkippedNumbersFrom(firstOwed)) {
+      addSuspectedRange(skipped.from(), skipped.to(), nowMillis);
+      lowest = Math.min(lowest, skipped.from());
+    }
     if (highest >= nextExpectedNumber) {
       addSuspectedRange(nextExpectedNumber, highest, nowMillis);
       nextExpectedNumber = highest + 1;
@@ -235,6 +265,7 @@ final class ChainSequenceTracker {
         missingRanges.removeNumbers(sequence, sequence, closedRangeReporter(State.FILLED));
     hasUnsavedChanges |= late;
     if (late || noLongerExpectedNumbers.acceptIfVoidedOrDismissed(sequence)) {
+      noLongerExpectedNumbers.forgetSkippedNumbers(sequence, sequence);
       return SequenceCheckResult.LATE;
     }
     if (sequence < noLongerExpectedNumbers.firstTrackedNumber()) {
@@ -246,9 +277,11 @@ final class ChainSequenceTracker {
 
   private void closeVoidedRanges(LaneNumber number) {
     for (Range range : number.voided()) {
+      noLongerExpectedNumbers.forgetSkippedNumbers(range.from(), range.to());
       closeMissingRange(range.from(), range.to(), State.VOIDED);
     }
     if (number.opens() > 1) {
+      noLongerExpectedNumbers.forgetSkippedNumbers(1, number.opens() - 1);
       closeMissingRange(1, number.opens() - 1, State.VOIDED);
     }
   }

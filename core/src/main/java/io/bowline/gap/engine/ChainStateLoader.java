@@ -17,8 +17,8 @@ public interface ChainStateLoader {
   /** Notes that a lane has one more chain. */
   void onChainAdded(int lane);
 
-  /** Whether the group must have received a chain that it has no state of from its first number. */
-  default boolean isOwedFromStart(Gap.Chain chain) {
-    return false;
+  /** As {@link WatermarkLedger#readFirstOwedNumbers}. */
+  default long findFirstOwedNumber(Gap.Chain chain) {
+    return WatermarkLedger.NONE_OWED;
   }
 }

@@ -107,18 +107,13 @@ public final class GapDetector {
     }
     ChainSequenceTracker chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
     if (chain == null) {
-      boolean lacksStart =
-          number.sequence() != number.opens()
-              && number.opens() <= 1
-              && isOwedFromStart(lane, stamp.source(), stamp.epoch());
       chain = beginChain(number, stamp.source(), stamp.epoch());
-      if (lacksStart) {
-        chain.expectFromStart();
-      } else if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
+      if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
         // This is the chain's first message: had a later one been finished, the chain would be
         // saved.
         chain.skipBaselineSearch();
       }
+      chain.rememberSkippedNumbers(message, number);
       chain.onMessageArrived(
           number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
       affectedKeyFinder.onMessageArrived(message, stamp.number(), number.sequence(), chain);
@@ -126,6 +121,7 @@ public final class GapDetector {
           ? SequenceCheckResult.RESTARTED
           : SequenceCheckResult.BASELINE;
     }
+    chain.rememberSkippedNumbers(message, number);
     SequenceCheckResult sight =
         chain.onMessageArrived(
             number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
@@ -164,20 +160,20 @@ public final class GapDetector {
     int lane = confirmed.lane();
     ChainSequenceTracker chain =
         findOrLoadChain(lane, confirmed.source(), confirmed.epoch(), nowMillis);
-    if (chain == null && isOwedFromStart(lane, confirmed.source(), confirmed.epoch())) {
+    long firstOwed =
+        store != null
+                && restoredLanes.contains(lane)
+                && (chain == null || chain.hasUncheckedNumbers())
+            ? store.findFirstOwedNumber(
+                new Gap.Chain(topic, group, confirmed.source(), confirmed.epoch(), lane))
+            : WatermarkLedger.NONE_OWED;
+    if (chain == null && firstOwed <= confirmed.highest()) {
       chain = beginChain(LaneNumber.of(lane, 1), confirmed.source(), confirmed.epoch());
-      chain.expectFromStart();
     }
     if (chain != null) {
-      chain.onReadBeyond(confirmed.ranges(), nowMillis);
+      chain.onReadBeyond(confirmed.ranges(), firstOwed, nowMillis);
       queueChainForSave(chain);
     }
-  }
-
-  private boolean isOwedFromStart(int lane, String source, long epoch) {
-    return store != null
-        && restoredLanes.contains(lane)
-        && store.isOwedFromStart(new Gap.Chain(topic, group, source, epoch, lane));
   }
 
   /**

@@ -33,9 +33,13 @@ final class MissingRangeList {
     return ranges.isEmpty();
   }
 
-  /** Adds a range above all others. */
+  /** Adds a range that overlaps no other. */
   void add(MissingRange range) {
-    ranges.add(range);
+    int at = ranges.size();
+    while (at > 0 && ranges.get(at - 1).from() > range.from()) {
+      at--;
+    }
+    ranges.add(at, range);
     hasRangeNotKnownStored |= !range.isKnownStored();
   }
 

@@ -127,6 +127,29 @@ final class ResolvedSequenceSet {
     return known;
   }
 
+  /** Explained numbers below the first tracked one were skipped before the chain's baseline. */
+  void forgetSkippedNumbers(long from, long to) {
+    if (voidedOrDismissedNumbers != null && from < firstTrackedNumber) {
+      voidedOrDismissedNumbers.remove(from, Math.min(to, firstTrackedNumber - 1));
+    }
+  }
+
+  /** Tracks the skipped numbers from this one on as not completed, and returns them. */
+  List<Range> expectSkippedNumbersFrom(long first) {
+    List<Range> skipped =
+        voidedOrDismissedOrEmpty()
+            .intersect(NumberRangeSet.between(first, firstTrackedNumber - 1))
+            .ranges();
+    if (completedNumbers != null && !skipped.isEmpty()) {
+      forgetSkippedNumbers(first, firstTrackedNumber);
+      firstTrackedNumber = skipped.getFirst().from();
+      for (Range range : skipped) {
+        completedNumbers.uncompletedBelowWatermark().add(range.from(), range.to());
+      }
+    }
+    return skipped;
+  }
+
   List<Range> voidedOrDismissedRanges() {
     return voidedOrDismissedOrEmpty().ranges();
   }

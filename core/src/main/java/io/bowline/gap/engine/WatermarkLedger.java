@@ -21,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The watermarks that a group has read from relays, and since when it has saved all its progress.
@@ -30,6 +32,9 @@ import java.util.stream.Collectors;
  * 1970. Each method throws the store's exceptions. Thread-safe.
  */
 public final class WatermarkLedger {
+  /** Stands for the first owed number of a chain of which none is known to be owed. */
+  public static final long NONE_OWED = Long.MAX_VALUE;
+
   private static final String NUMBERS_PREFIX = "bowline-confirmed:";
   private static final String NOTES_PREFIX = "bowline-compared:";
 
@@ -59,12 +64,19 @@ public final class WatermarkLedger {
   /**
    * A source whose relay's watermarks are compared with the numbers that a group has received.
    *
-   * @param since runs that began later are compared whole, and earlier ones from the first numbers
-   *     that the group has received of them
+   * @param since messages that were confirmed later are compared, in a lane that was in use before
+   *     at the latest from the relay's next watermark on
    * @param lastWatermarkAt when the group last read a watermark. A running relay repeats it every 5
    *     minutes while it has kept messages of the topic
    */
   public record ComparedSource(String source, Instant since, Instant lastWatermarkAt) {}
+
+  /** This number of a chain and all higher ones were confirmed at this time or later. */
+  private record Mark(long number, long time) {
+    static Mark of(ChainState saved) {
+      return new Mark(saved.extent().base(), saved.counts().duplicates());
+    }
+  }
 
   public WatermarkLedger(GapStore store, String topic, String group) {
     this.store = store;
@@ -100,6 +112,11 @@ public final class WatermarkLedger {
     return find(notes, name, GROUP_NOTE).map(note -> note.extent().watermark()).orElse(absent);
   }
 
+  /** The time by a sender's clock after which the group has saved every number that it finished. */
+  public long readUnbrokenSince() {
+    return unbrokenSince(readNotes());
+  }
+
   private static long unbrokenSince(List<ChainState> notes) {
     return Math.max(valueOf(notes, START, Long.MAX_VALUE / 2), valueOf(notes, BREAK, 0))
         + valueOf(notes, MARGIN, 0);
@@ -130,28 +147,21 @@ public final class WatermarkLedger {
   }
 
   /**
-   * Tests whether the group must have received a chain from its first number on, and would still
-   * have its state: it is of a relay's source, and its run began during the unbroken record.
+   * Finds the number from which on a chain was confirmed during the unbroken record, or {@link
+   * #NONE_OWED}. The group's progress shows each such number that has arrived.
    *
    * @param progress the group's saved chains by lane
    */
-  public Predicate<Gap.Chain> readOwedChains(Map<Integer, List<ChainState>> progress) {
-    return owedChains(readNotes(), progress);
-  }
-
-  /** Does the test of {@link #readOwedChains} for one chain. */
-  public boolean isOwedFromStart(Gap.Chain chain) {
-    List<ChainState> notes = readNotes();
-    return owedChains(notes, Map.of()).test(chain)
-        && owedChains(notes, store.read(topic, group)).test(chain);
-  }
-
-  private static Predicate<Gap.Chain> owedChains(
-      List<ChainState> notes, Map<Integer, List<ChainState>> progress) {
+  public ToLongFunction<Gap.Chain> readFirstOwedNumbers(Map<Integer, List<ChainState>> progress) {
+    long unbrokenSince = readUnbrokenSince();
+    Map<Integer, List<ChainState>> watermarks = store.read(topic, NUMBERS_PREFIX + group);
     return chain ->
-        find(notes, chain.source(), SOURCE_NOTE).isPresent()
-            && ConfirmedNumbers.startOfRun(chain.epoch()) > unbrokenSince(notes)
-            && !mayHaveBeenRemoved(chain, progress.getOrDefault(chain.lane(), List.of()));
+        find(watermarks.getOrDefault(chain.lane(), List.of()), chain.source(), chain.epoch())
+            .map(Mark::of)
+            .filter(mark -> mark.time > unbrokenSince)
+            .filter(_ -> !mayHaveBeenRemoved(chain, progress.getOrDefault(chain.lane(), List.of())))
+            .map(Mark::number)
+            .orElse(NONE_OWED);
   }
 
   private static boolean mayHaveBeenRemoved(Gap.Chain chain, List<ChainState> ofLane) {
@@ -162,9 +172,11 @@ public final class WatermarkLedger {
 
   /** Saves the watermarks that are not lower than the saved ones. */
   public void saveWatermarks(List<ConfirmedNumbers> watermarks, long now) {
+    long since = readUnbrokenSince();
     watermarks.stream()
         .collect(Collectors.groupingBy(ConfirmedNumbers::lane))
-        .forEach((lane, ofLane) -> update(NUMBERS_PREFIX, lane, saved -> changesOf(ofLane, saved)));
+        .forEach((lane, ofLane) ->
+            update(NUMBERS_PREFIX, lane, saved -> changesOf(ofLane, saved, since)));
     Map<String, Long> firstRuns =
         watermarks.stream()
             .collect(
@@ -191,17 +203,33 @@ public final class WatermarkLedger {
   }
 
   private static List<ChainState> changesOf(
-      List<ConfirmedNumbers> watermarks, List<ChainState> saved) {
+      List<ConfirmedNumbers> watermarks, List<ChainState> saved, long unbrokenSince) {
     Map<List<?>, ChainState> highest = new HashMap<>();
     saved.forEach(state -> highest.put(List.of(state.source(), state.epoch()), state));
     for (ConfirmedNumbers one : watermarks) {
-      highest.merge(
-          List.of(one.source(), one.epoch()),
-          state(one.source(), one.epoch(), new Extent(1, one.highest(), true), one.ranges()),
-          (old, next) -> next.extent().watermark() >= old.extent().watermark() ? next : old);
+      highest.compute(
+          List.of(one.source(), one.epoch()), (_, old) -> merge(old, one, unbrokenSince));
     }
     Set<ChainState> unchanged = new HashSet<>(saved);
     return highest.values().stream().filter(state -> !unchanged.contains(state)).toList();
+  }
+
+  /** Keeps the higher numbers, and the lowest mark that lies in the unbroken record. */
+  private static ChainState merge(
+      @Nullable ChainState old, ConfirmedNumbers next, long unbrokenSince) {
+    Mark begin = new Mark(1, next.beganAt());
+    Mark mark =
+        Stream.of(
+                old == null ? begin : Mark.of(old),
+                begin,
+                new Mark(next.highest() + 1, next.readAt()))
+            .filter(one -> one.time > unbrokenSince)
+            .min(Comparator.comparingLong(Mark::number))
+            .orElse(begin);
+    List<Range> ranges =
+        old != null && old.extent().watermark() > next.highest() ? old.explained() : next.ranges();
+    Extent extent = new Extent(mark.number, ranges.getLast().to(), true);
+    return state(next.source(), next.epoch(), extent, ranges, new Counts(List.of(), mark.time));
   }
 
   public List<ConfirmedNumbers> readWatermarks() {
@@ -215,12 +243,12 @@ public final class WatermarkLedger {
   }
 
   private static ChainState note(String name, long kind, long first, long second) {
-    return state(name, kind, new Extent(first, second, true), List.of());
+    return state(name, kind, new Extent(first, second, true), List.of(), Counts.NONE);
   }
 
-  private static ChainState state(String source, long epoch, Extent extent, List<Range> ranges) {
-    return new ChainState(
-        source, epoch, extent, List.of(), List.of(), ranges, List.of(), Counts.NONE);
+  private static ChainState state(
+      String source, long epoch, Extent extent, List<Range> ranges, Counts counts) {
+    return new ChainState(source, epoch, extent, List.of(), List.of(), ranges, List.of(), counts);
   }
 
   private void update(

@@ -26,14 +26,23 @@ public record RelayWatermark(String topic, List<ConfirmedNumbers> chains) {
     List<String> headers = new ArrayList<>();
     StringBuilder text = new StringBuilder();
     String lastRun = "";
+    long lastReadAt = 0;
     for (ConfirmedNumbers chain : chains) {
       if (text.isEmpty()) {
         text.append(VERSION + ";t=").append(PercentEncoder.encode(topic));
         lastRun = "";
+        lastReadAt = 0;
+      }
+      if (chain.readAt() != lastReadAt) {
+        text.append(";a=").append(chain.readAt());
+        lastRun = "";
+        lastReadAt = chain.readAt();
       }
       String run =
           ";r=" + PercentEncoder.encode(chain.source()) + "," + Long.toHexString(chain.epoch());
       text.append(run.equals(lastRun) ? "" : run).append(',').append(chain.lane());
+      long delay = chain.beganAt() - ConfirmedNumbers.startOfRun(chain.epoch());
+      text.append(delay == 0 ? "" : "@" + delay);
       chain
           .ranges()
           .forEach(one -> text.append(':').append(one.from()).append('-').append(one.to()));
@@ -56,13 +65,19 @@ public record RelayWatermark(String topic, List<ConfirmedNumbers> chains) {
       return Optional.empty();
     }
     String topic = "";
+    long readAt = 0;
     List<ConfirmedNumbers> chains = new ArrayList<>();
     try {
       for (String field : fields) {
         if (field.startsWith("t=")) {
           topic = URLDecoder.decode(field.substring(2), UTF_8);
+        } else if (field.startsWith("a=")) {
+          readAt = Long.parseLong(field.substring(2));
         } else if (field.startsWith("r=")) {
-          chains.addAll(readRun(field.substring(2).split(",", -1)));
+          String[] run = field.substring(2).split(",", -1);
+          for (int i = 2; i < run.length; i++) {
+            chains.add(readLane(run[0], Long.parseLong(run[1], 16), run[i], readAt));
+          }
         }
       }
     } catch (IllegalArgumentException malformed) {
@@ -73,17 +88,16 @@ public record RelayWatermark(String topic, List<ConfirmedNumbers> chains) {
         : Optional.of(new RelayWatermark(topic, List.copyOf(chains)));
   }
 
-  private static List<ConfirmedNumbers> readRun(String[] parts) {
-    return Stream.of(parts)
-        .skip(2)
-        .map(lane -> lane.split(":", -1))
-        .map(lane ->
-            new ConfirmedNumbers(
-                URLDecoder.decode(parts[0], UTF_8),
-                Long.parseLong(parts[1], 16),
-                Integer.parseInt(lane[0]),
-                Stream.of(lane).skip(1).map(RelayWatermark::readRange).toList()))
-        .toList();
+  private static ConfirmedNumbers readLane(String source, long epoch, String text, long readAt) {
+    String[] parts = text.split(":", -1);
+    String[] lane = parts[0].split("@", 2);
+    return new ConfirmedNumbers(
+        URLDecoder.decode(source, UTF_8),
+        epoch,
+        Integer.parseInt(lane[0]),
+        Stream.of(parts).skip(1).map(RelayWatermark::readRange).toList(),
+        ConfirmedNumbers.startOfRun(epoch) + (lane.length > 1 ? Long.parseLong(lane[1]) : 0),
+        readAt);
   }
 
   private static Range readRange(String text) {

@@ -51,31 +51,64 @@ final class WatermarkLedgerTest {
         ChainState.Counts.NONE);
   }
 
+  /** The first owed number of a run after a watermark of its numbers 1 to 5. */
+  private long firstOwed(long runBegan, long laneBegan, long readAt) {
+    ledger.saveWatermarks(
+        List.of(
+            new ConfirmedNumbers(
+                "shop", runBegan << 20, 0, List.of(new Range(1, 5)), laneBegan, readAt)),
+        readAt);
+    return ledger.readFirstOwedNumbers(Map.of()).applyAsLong(run("shop", runBegan));
+  }
+
+  private boolean isOwedWhole(long runBegan) {
+    return firstOwed(runBegan, 0, 0) == 1;
+  }
+
   @Test
-  void onlyARelaysRunAfterTheStartAndItsMarginIsOwedWhole() {
-    assertTrue(ledger.isOwedFromStart(run("shop", 1_101)));
-    assertFalse(ledger.isOwedFromStart(run("shop", 1_100)));
-    assertFalse(ledger.isOwedFromStart(run("direct", 1_101)));
+  void onlyARunAfterTheStartAndItsMarginIsOwedWhole() {
+    assertTrue(isOwedWhole(1_101));
+    assertFalse(isOwedWhole(1_100));
+  }
+
+  @Test
+  void anOlderRunIsOwedWholeInALaneThatItBeganAfterTheMargin() {
+    assertEquals(1, firstOwed(600, 1_101, 2_000));
+  }
+
+  @Test
+  void anOlderLaneIsOwedAboveItsFirstWatermarkAfterTheMargin() {
+    assertEquals(WatermarkLedger.NONE_OWED, firstOwed(600, 700, 1_100));
+    assertEquals(6, firstOwed(600, 700, 1_101));
+
+    ledger.saveWatermarks(
+        List.of(new ConfirmedNumbers("shop", 600L << 20, 0, List.of(new Range(1, 9)), 700, 2_000)),
+        2_000);
+    assertEquals(6, ledger.readFirstOwedNumbers(Map.of()).applyAsLong(run("shop", 600)));
+    ledger.recordBreak(3_000);
+    assertEquals(
+        WatermarkLedger.NONE_OWED,
+        ledger.readFirstOwedNumbers(Map.of()).applyAsLong(run("shop", 600)));
   }
 
   @Test
   void aRestartKeepsTheRecordAndAnotherBrokerBeginsItAgain() {
     ledger.recordStart(BROKER, 3_000, MARGIN);
-    assertTrue(ledger.isOwedFromStart(run("shop", 2_000)));
+    assertTrue(isOwedWhole(2_000));
     ledger.recordStart(BROKER + 1, 3_000, MARGIN);
-    assertFalse(ledger.isOwedFromStart(run("shop", 2_000)));
+    assertFalse(isOwedWhole(2_000));
   }
 
   @Test
   void aMemberWithoutTheStoreBreaksTheRecord() {
     ledger.recordBreak(3_000);
 
-    assertFalse(ledger.isOwedFromStart(run("shop", 2_000)));
     assertEquals(
         List.of(
             new WatermarkLedger.ComparedSource(
                 "shop", Instant.ofEpochMilli(3_100), Instant.ofEpochMilli(1_500))),
         ledger.readComparedSources());
+    assertFalse(isOwedWhole(2_000));
   }
 
   @Test
@@ -83,8 +116,10 @@ final class WatermarkLedgerTest {
     List<ChainState> full =
         LongStream.range(3_000, 4_000).mapToObj(began -> finished(began << 20, 1, true)).toList();
 
-    assertFalse(ledger.readOwedChains(Map.of(0, full)).test(run("shop", 2_000)));
-    assertTrue(ledger.readOwedChains(Map.of(0, full)).test(run("shop", 5_000)));
+    assertTrue(isOwedWhole(2_000) && isOwedWhole(5_000));
+    var firstOwed = ledger.readFirstOwedNumbers(Map.of(0, full));
+    assertEquals(WatermarkLedger.NONE_OWED, firstOwed.applyAsLong(run("shop", 2_000)));
+    assertEquals(1, firstOwed.applyAsLong(run("shop", 5_000)));
   }
 
   @Test

@@ -16,16 +16,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RelayWatermarkTest {
   /** Format 12, as in wire-format.md. */
   private static final String GOLDEN =
-      "3;t=orders;r=shop,19aa3c5e8d01f2,0:9-40,3:1-6:8-8;r=a%3Bb,ff,1:1-1";
+      "3;t=orders;a=6889411000;r=shop,19aa3c5e8d01f2,0:9-40,3@24:1-6:8-8;r=a%3Bb,ff,1:1-1";
+
+  private static final long EPOCH = 0x19aa3c5e8d01f2L;
+  private static final long READ_AT = 6_889_411_000L;
 
   private static final RelayWatermark WATERMARK =
       new RelayWatermark(
           "orders",
           List.of(
-              new ConfirmedNumbers("shop", 0x19aa3c5e8d01f2L, 0, List.of(new Range(9, 40))),
+              new ConfirmedNumbers("shop", EPOCH, 0, List.of(new Range(9, 40)), 0, READ_AT),
               new ConfirmedNumbers(
-                  "shop", 0x19aa3c5e8d01f2L, 3, List.of(new Range(1, 6), new Range(8, 8))),
-              new ConfirmedNumbers("a;b", 0xff, 1, List.of(new Range(1, 1)))));
+                  "shop",
+                  EPOCH,
+                  3,
+                  List.of(new Range(1, 6), new Range(8, 8)),
+                  ConfirmedNumbers.startOfRun(EPOCH) + 24,
+                  READ_AT),
+              new ConfirmedNumbers("a;b", 0xff, 1, List.of(new Range(1, 1)), 0, READ_AT)));
 
   @Test
   void theGoldenTextIsWrittenAndRead() {
@@ -68,6 +76,8 @@ final class RelayWatermarkTest {
         "3;t=a;r=s,1,1024:1-1",
         "3;t=a;r=s,1,0:2-1",
         "3;t=a;r=s,1,0:1",
+        "3;t=a;r=s,1,0@:1-1",
+        "3;t=a;a=soon;r=s,1,0:1-1",
         "3;t=%;r=s,1,0:1-1",
         "3;t=a;r=s,1,0:1-9223372036854775807"
       })

@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -223,7 +223,7 @@ public final class WatermarkCheck {
       return List.of();
     }
     Map<Integer, List<ChainState>> progress = store.read(topic, group);
-    Predicate<Gap.Chain> isOwed = ledger.readOwedChains(progress);
+    ToLongFunction<Gap.Chain> firstOwed = ledger.readFirstOwedNumbers(progress);
     Map<Gap.Chain, ChainState> states = new HashMap<>();
     progress.forEach((lane, chains) ->
         chains.forEach(
@@ -235,7 +235,8 @@ public final class WatermarkCheck {
       Gap.Chain chain =
           new Gap.Chain(topic, group, watermark.source(), watermark.epoch(), watermark.lane());
       ChainState state = states.get(chain);
-      NumberRangeSet unfinished = UnfinishedNumbers.of(watermark, state);
+      NumberRangeSet unfinished =
+          UnfinishedNumbers.of(watermark, state, firstOwed.applyAsLong(chain));
       if (revisitsGaps
           && unfinished.isEmpty()
           && state != null
@@ -244,7 +245,7 @@ public final class WatermarkCheck {
         reported.wasProbed = true; // a lane with messages has an owner anyway
         unchanged.add(reported);
       }
-      if (unfinished.isEmpty() || !(state == null ? isOwed.test(chain) : state.extent().firm())) {
+      if (unfinished.isEmpty()) {
         continue;
       }
       Suspect earlier = suspects.get(chain);

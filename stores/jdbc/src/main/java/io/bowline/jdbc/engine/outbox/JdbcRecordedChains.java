@@ -27,7 +27,7 @@ import java.util.Map;
  * {@link OutboxNoteRows} does, so they need no further table or right. Thread-safe.
  */
 public final class JdbcRecordedChains implements RecordedChains {
-  /** How many chains are read, the last recorded first. Each costs a query. */
+  /** How many chains are read, the last recorded first. Each costs two queries. */
   private static final int MAX_CHAINS = 5_000;
 
   /** How many of a chain's highest numbers are read. */
@@ -161,17 +161,21 @@ public final class JdbcRecordedChains implements RecordedChains {
     String select =
         "select lane_number from %s where chain_key = ? order by lane_number desc"
             .formatted(t.dialect().withPrimaryKeyHint(TABLE));
+    String selectBegin =
+        "select coalesce(min(recorded), 0) from %s where chain_key = ? and lane_number = 1"
+            .formatted(TABLE);
+    long now = t.queryNowMillis();
     List<ConfirmedNumbers> found = new ArrayList<>();
     for (SentChain chain : chains) {
+      Object chainKey = new SentLaneNumberRows(t, outbox).chainKey(chain);
       List<Range> numbers =
           t.queryWithLimit(
-              select,
-              row -> new Range(row.getLong(1), row.getLong(1)),
-              new SentLaneNumberRows(t, outbox).chainKey(chain),
-              HIGHEST_NUMBERS);
+              select, row -> new Range(row.getLong(1), row.getLong(1)), chainKey, HIGHEST_NUMBERS);
       if (!numbers.isEmpty()) {
+        long beganAt = t.queryLong(selectBegin, chainKey);
         found.add(
-            new ConfirmedNumbers(chain.source(), chain.epoch(), chain.lane(), numbers.reversed()));
+            new ConfirmedNumbers(
+                chain.source(), chain.epoch(), chain.lane(), numbers.reversed(), beganAt, now));
       }
     }
     return found;
