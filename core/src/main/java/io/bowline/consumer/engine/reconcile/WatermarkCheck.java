@@ -5,6 +5,7 @@ import io.bowline.consumer.engine.gap.LaneEndProofs;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
@@ -53,11 +54,18 @@ public final class WatermarkCheck {
   /** After a refusal, the watermarks' topic is left alone for so many checks. */
   private static final int CHECKS_AFTER_REFUSAL = 5;
 
+  /**
+   * A probe can be lost too, or reach a member of 2.0.0, which logs it. It is repeated after so
+   * many checks, and then whenever their count has doubled.
+   */
+  private static final int FIRST_REPEATED_PROBE = 4;
+
   /** A few threads, since joining a group takes seconds. */
   private static final ScheduledExecutorService TIMER =
       Threads.newTimer("bowline-watermarks", 4, Duration.ofSeconds(1));
 
   private final Connected broker;
+  private final SteadyClock clock;
   private final String topic;
   private final String group;
   private final GapStore store;
@@ -70,6 +78,7 @@ public final class WatermarkCheck {
   private long recordedSinceMillis;
   private long checkCount;
   private int checksUntilRead;
+  private boolean canCountBacklog;
   private boolean hasLoggedRefusal;
   private volatile boolean closed;
 
@@ -78,7 +87,12 @@ public final class WatermarkCheck {
     final ConfirmedNumbers watermark;
     final long lowestUnfinished;
     final long sinceNanos;
-    boolean wasProbed;
+
+    /** How many checks have looked for its proof. */
+    int attempts;
+
+    /** On a broker with positions, an end of its lane that lies behind its messages. */
+    long endOfLane = Long.MAX_VALUE;
 
     Suspect(ConfirmedNumbers watermark, long lowestUnfinished, long sinceNanos) {
       this.watermark = watermark;
@@ -94,6 +108,7 @@ public final class WatermarkCheck {
       LaneEndProofs proofs,
       Duration pause) {
     this.broker = broker;
+    this.clock = broker.machine().clock();
     this.topic = settings.topic();
     this.group = settings.group();
     this.store = store;
@@ -191,6 +206,11 @@ public final class WatermarkCheck {
       return;
     }
     try {
+      if (!canCountBacklog) {
+        // Without it nothing can be proven, and the sources must not look compared.
+        var _ = broker.transport().admin().backlog(topic, group);
+        canCountBacklog = true;
+      }
       reader.readAndSave();
     } catch (TransportException failure) {
       if (closed || !isRefusal(failure)) {
@@ -202,7 +222,7 @@ public final class WatermarkCheck {
         log.info(
             "Group {} of {} reads no watermarks, so it notices the loss of a lane's last messages"
                 + " only with the sender's database. Run ensure for that topic, and let this"
-                + " service read {} as group {}. {}",
+                + " service count its backlog and read {} as group {}. {}",
             group,
             topic,
             WatermarkTopics.nameFor(topic),
@@ -241,8 +261,8 @@ public final class WatermarkCheck {
           && unfinished.isEmpty()
           && state != null
           && state.missing().stream().anyMatch(ChainState.Absent::told)) {
-        Suspect reported = new Suspect(watermark, 0, broker.machine().clock().nanos());
-        reported.wasProbed = true; // a lane with messages has an owner anyway
+        Suspect reported = new Suspect(watermark, 0, clock.nanos());
+        reported.attempts = FIRST_REPEATED_PROBE; // a lane with messages has an owner anyway
         unchanged.add(reported);
       }
       if (unfinished.isEmpty()) {
@@ -253,9 +273,7 @@ public final class WatermarkCheck {
         current.put(chain, earlier);
         unchanged.add(earlier);
       } else {
-        current.put(
-            chain,
-            new Suspect(watermark, unfinished.rangeStart(0), broker.machine().clock().nanos()));
+        current.put(chain, new Suspect(watermark, unfinished.rangeStart(0), clock.nanos()));
       }
     }
     suspects = current;
@@ -266,8 +284,12 @@ public final class WatermarkCheck {
     if (unchanged.isEmpty() || closed || isCompacted()) {
       return;
     }
+    if (broker.transport().admin() instanceof LogInspection logs) {
+      proveByPositions(unchanged, logs.findUnreadPositions(topic, group));
+      return;
+    }
     int lanes = broker.transport().countLanes(topic);
-    long askedAtNanos = broker.machine().clock().nanos();
+    long askedAtNanos = clock.nanos();
     Backlog backlog = broker.transport().admin().backlogWithAge(topic, group);
     Optional<LaneProbing> probing = probing();
     for (Suspect suspect : unchanged) {
@@ -277,19 +299,36 @@ public final class WatermarkCheck {
       }
       boolean isEmpty = backlog.lanes().getOrDefault(lane, backlog.messages()) == 0;
       if (probing.isPresent()) {
-        // A probe can be lost too. Repeating it only in an empty lane keeps probes from piling up.
-        if (isEmpty || !suspect.wasProbed) {
-          for (String header : new RelayWatermark(topic, List.of(suspect.watermark)).toHeaders()) {
-            probing.get().sendProbe(topic, group, lane, header);
-          }
-          suspect.wasProbed = true;
-        }
+        probeIfDue(suspect, isEmpty, probing.get());
       } else if (countsAll(backlog)
           && (isEmpty
               || isNewerThan(backlog, Duration.ofNanos(askedAtNanos - suspect.sinceNanos)))) {
         proofs.add(suspect.watermark);
       }
     }
+  }
+
+  private void proveByPositions(List<Suspect> unchanged, Map<Integer, LogInspection.Unread> lanes) {
+    for (Suspect suspect : unchanged) {
+      LogInspection.Unread unread = lanes.get(suspect.watermark.lane());
+      if (unread != null) {
+        suspect.endOfLane = Math.min(suspect.endOfLane, unread.end());
+        if (unread.first() >= suspect.endOfLane) {
+          proofs.add(suspect.watermark);
+        }
+      }
+    }
+  }
+
+  private void probeIfDue(Suspect suspect, boolean isLaneEmpty, LaneProbing probing) {
+    int attempts = suspect.attempts;
+    if (attempts == 0
+        || (isLaneEmpty && attempts >= FIRST_REPEATED_PROBE && Integer.bitCount(attempts) == 1)) {
+      for (String header : new RelayWatermark(topic, List.of(suspect.watermark)).toHeaders()) {
+        probing.sendProbe(topic, group, suspect.watermark.lane(), header);
+      }
+    }
+    suspect.attempts++;
   }
 
   private static boolean countsAll(Backlog backlog) {
