@@ -25,8 +25,13 @@ public final class ReleasedTables {
   /** The format of commit 8379868. */
   static final int FIRST = 1;
 
-  /** The newest format that has changed the tables, and the file of a durable producer. */
-  static final int NEWEST = 11;
+  /** The newest format that has changed the tables. */
+  static final int NEWEST = 12;
+
+  /**
+   * The first format with records for reconciliation, and the newest file of a durable producer.
+   */
+  static final int WITH_INBOX_RECORDS = 11;
 
   /** The tables before the inbox got further columns, which a script must add. */
   public static final int BEFORE_INBOX_COLUMNS = 8;
@@ -62,12 +67,13 @@ public final class ReleasedTables {
 
   static IntStream versions() {
     return IntStream.concat(
-        IntStream.rangeClosed(FIRST, BEFORE_INBOX_COLUMNS), IntStream.of(NEWEST));
+        IntStream.rangeClosed(FIRST, BEFORE_INBOX_COLUMNS),
+        IntStream.rangeClosed(WITH_INBOX_RECORDS, NEWEST));
   }
 
   static IntStream fileVersions() {
     return IntStream.concat(
-        IntStream.rangeClosed(FIRST, WITH_PLACEMENT_IN_FILE), IntStream.of(NEWEST));
+        IntStream.rangeClosed(FIRST, WITH_PLACEMENT_IN_FILE), IntStream.of(WITH_INBOX_RECORDS));
   }
 
   /** The file of a durable producer, without its ending. */

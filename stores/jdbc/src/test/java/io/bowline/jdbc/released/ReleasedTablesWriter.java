@@ -206,6 +206,7 @@ public final class ReleasedTablesWriter {
     storeRetriesOfSeveralDatabases(database);
     storeBothIds(database);
     ReleasedInboxRecordsIT.storeRecords(database);
+    ReleasedWatermarksIT.storeRecords(database);
     PLACEMENTS.forEach(
         placement -> assertTrue(placements(database).compareAndSet(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
