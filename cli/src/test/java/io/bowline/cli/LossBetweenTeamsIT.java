@@ -2,40 +2,49 @@
 package io.bowline.cli;
 
 import static io.bowline.transport.engine.WatermarkTopics.nameFor;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.Bowline;
 import io.bowline.cli.TwoTeams.Broker;
+import io.bowline.cli.TwoTeams.Logins;
+import io.bowline.cli.TwoTeams.Names;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.WatermarkLedger.ComparedSource;
+import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.message.Message;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.RelayWatermark;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalRocketCluster;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
-import java.util.function.Function;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +54,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class LossBetweenTeamsIT {
   /** Longer than two checks and the longest wait for a late message. */
   private static final Duration UNTIL_ANY_ALARM = Duration.ofSeconds(20);
+
+  /** What 2.0.0 logs of a relay's watermark. */
+  private static final String UNREADABLE = "is a watermark that cannot be read";
 
   @ParameterizedTest
   @EnumSource
@@ -77,24 +89,12 @@ final class LossBetweenTeamsIT {
     }
   }
 
-  @Test
   @Tag("long")
-  void onRabbitTheRightsOfTheManualSufficeWithoutManagement() throws Exception {
-    try (TwoTeams teams =
-        new TwoTeams(
-            Broker.RABBITMQ,
-            names ->
-                rabbitLogin(
-                    "^(bowline-watermarks-)?%s([.]lanes|[.]lane-[0-9]+)?$".formatted(names.topic()),
-                    "^$"),
-            names -> {
-              String checks =
-                  "^(bowline-watermarks-%1$s([.]|$)|%1$s[.]%2$s[.])"
-                      .formatted(names.topic(), names.group());
-              return rabbitLogin(
-                  checks + "|^%s-dead([.]lanes|[.]lane-[0-9]+)?$".formatted(names.topic()),
-                  checks + "|^%s(-dead)?([.]|$)".formatted(names.topic()));
-            })) {
+  @ParameterizedTest
+  @EnumSource
+  void theRightsOfTheManualSuffice(Broker broker) throws Exception {
+    try (LoggedWarnings warnings = new LoggedWarnings();
+        TwoTeams teams = TwoTeams.withManualRights(broker)) {
       startComparing(teams);
       OutboxRelay relay = teams.startRelay();
       teams.send("lost", 0);
@@ -102,52 +102,83 @@ final class LossBetweenTeamsIT {
       relay.close();
       teams.startMember(teams.group);
 
-      Patience.until(
-          "the loss is reported", () -> teams.gaps(teams.group).equals(List.of("0:1-1 GAP")));
+      teams.awaitGaps("0:1-1 GAP");
+      assertEquals(List.of(), warnings.containing("bowline-watermarks"));
     }
   }
 
-  @Test
-  void onRabbitMessagesFlowWithTheRightsOfTheLastRelease() throws Exception {
-    Function<TwoTeams.Names, String> login =
-        names -> rabbitLogin("^" + names.topic(), "^" + names.topic());
-    try (TwoTeams teams = new TwoTeams(Broker.RABBITMQ, login, login)) {
-      teams.plain.admin().ensure(teams.spec());
-      teams.startMember(teams.group);
-      for (int run = 0; run < 2; run++) {
+  /** An owner may have created the topic of watermarks without granting anything on it. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void withTheRightsOfTheLastReleaseAllStaysUpAndQuiet(Broker broker) throws Exception {
+    try (LoggedWarnings warnings = new LoggedWarnings();
+        TwoTeams teams = TwoTeams.withRightsOfLastRelease(broker)) {
+      teams.ensure();
+      ReliableConsumer member = teams.startMember(teams.group);
+      for (int round = 0; round < 2; round++) {
         OutboxRelay relay = teams.startRelay();
         teams.awaitHandled(teams.send("order", 0, 1));
-        assertEquals(OutboxHealth.Status.UP, relay.health().status());
+        assertNoAlarm(teams, Duration.ofSeconds(12));
+        assertEquals(OutboxHealth.Status.UP, relay.health().status(), relay.health()::toString);
+        assertEquals(Health.Status.UP, member.health().status(), member.health()::toString);
         relay.close();
+        teams.plain.admin().ensure(teams.spec());
       }
+
       assertEquals(0, teams.confirmed(teams.group));
+      assertEquals(List.of(), warnings.containing("watermark"));
     }
   }
 
-  /** The address of a new user who may configure nothing. */
-  private static String rabbitLogin(String write, String read) {
-    String user = "team" + UUID.randomUUID();
-    putToManagement("users/" + user, "{\"password\":\"secret\",\"tags\":\"\"}");
-    putToManagement(
-        "permissions/%2F/" + user,
-        "{\"configure\":\"^$\",\"write\":\"%s\",\"read\":\"%s\"}".formatted(write, read));
-    return Broker.RABBITMQ.address().replace("guest:guest", user + ":secret");
+  /** The relay has run since before the group began, and has used only lane 2 until then. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void onTheFirstDayTheOnlyAndTheFirstMessageOfALaneAreReported(Broker broker) throws Exception {
+    try (TwoTeams teams = new TwoTeams(broker)) {
+      teams.ensure();
+      OutboxRelay relay = teams.startRelay();
+      List<String> early = teams.send("order", 2);
+      ReliableConsumer member = teams.startMember(teams.group);
+      teams.awaitHandled(early);
+      teams.awaitUnbrokenRecord();
+      member.close();
+      teams.send("lost", 0, 1, 2);
+      teams.lose(teams.topic, teams.group, 3);
+      teams.send("order", 1);
+      relay.close();
+      teams.startMember(teams.group);
+
+      teams.awaitGaps("0:1-1 GAP", "1:1-1 GAP", "2:2-2 GAP");
+    }
   }
 
-  private static void putToManagement(String path, String json) {
-    String api = Servers.rabbitmq().address().replaceFirst(".*management=([^&]*).*", "$1/api/");
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(api + path))
-            .header(
-                "Authorization",
-                "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))
-            .header("Content-Type", "application/json")
-            .PUT(HttpRequest.BodyPublishers.ofString(json))
-            .build();
-    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      assertEquals(
-          201,
-          client.sendAsync(request, HttpResponse.BodyHandlers.discarding()).join().statusCode());
+  /** What was handled before the group had its inbox looks lost, and is not reported. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void aRunThatWasJoinedMidwayIsComparedFromItsNextWatermark(Broker broker) throws Exception {
+    try (TwoTeams teams = new TwoTeams(broker)) {
+      teams.ensure();
+      OutboxRelay relay = teams.startRelay();
+      teams.send("handled", 0, 0, 1, 1);
+      teams.lose(teams.topic, teams.group, 4);
+      ReliableConsumer member = teams.startMember(teams.group);
+      teams.awaitUnbrokenRecord();
+      teams.awaitHandled(teams.send("order", 0, 1));
+      Patience.until(
+          "a watermark is read",
+          () -> teams.confirmed(teams.group) == 6,
+          teams.ledger(teams.group)::readWatermarks);
+      member.close();
+      teams.send("lost", 0, 0, 1);
+      teams.lose(teams.topic, teams.group, 3);
+      teams.send("order", 1);
+      relay.close();
+      teams.startMember(teams.group);
+
+      teams.awaitGaps("0:4-5 GAP", "1:4-4 GAP");
     }
   }
 
@@ -180,17 +211,13 @@ final class LossBetweenTeamsIT {
 
   /** Lets the group read a first watermark, and waits until new runs are compared whole. */
   private static void startComparing(TwoTeams teams) throws Exception {
-    teams.plain.admin().ensure(teams.spec());
+    teams.ensure();
     ReliableConsumer member = teams.startMember(teams.group);
     OutboxRelay relay = teams.startRelay();
     teams.awaitHandled(teams.send("order", 0));
     relay.close();
     Patience.until("the shop is compared", () -> teams.confirmed(teams.group) == 1);
-    Patience.until(
-        "the margin for clocks has passed",
-        () ->
-            teams.ledger(teams.group).readComparedSources().stream()
-                .anyMatch(one -> one.since().isBefore(Instant.now())));
+    teams.awaitUnbrokenRecord();
     member.close();
   }
 
@@ -215,45 +242,212 @@ final class LossBetweenTeamsIT {
     }
   }
 
+  @Test
+  @Tag("long")
+  void aCompactedTopicRaisesNothing() throws Exception {
+    try (TwoTeams teams = new TwoTeams(Broker.KAFKA);
+        Admin admin =
+            Admin.create(
+                Map.of("bootstrap.servers", teams.logins.owner().replace("kafka://", "")))) {
+      NewTopic compacted =
+          new NewTopic(teams.topic, TwoTeams.LANES, (short) 1)
+              .configs(Map.of("cleanup.policy", "compact"));
+      admin.createTopics(List.of(compacted)).all().get();
+      teams.ensure();
+      ReliableConsumer member = teams.startMember(teams.group);
+      OutboxRelay relay = teams.startRelay();
+      teams.awaitHandled(teams.send("order", 0));
+      member.close();
+      teams.send("replaced", 0, 1);
+      teams.lose(teams.topic, teams.group, 2);
+      relay.close();
+      teams.startMember(teams.group);
+
+      assertNoAlarm(teams, UNTIL_ANY_ALARM);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aNamedQueueThatGetsNoneOfTheMessagesRaisesNothing() throws Exception {
+    Names names = Names.random();
+    String queue = "own-" + names.group();
+    ManualRights.putToManagement("queues/%2F/" + queue, "{\"durable\":true}");
+    String address = Broker.RABBITMQ.address();
+    String named = "%s&queue.%s/%s=%s".formatted(address, names.topic(), names.group(), queue);
+    try (TwoTeams teams =
+        new TwoTeams(Broker.RABBITMQ, names, new Logins(address, address, address, named))) {
+      teams.ensure();
+      teams.startMember(teams.group);
+      assertNoAlarm(teams, Duration.ofSeconds(2));
+      OutboxRelay relay = teams.startRelay();
+      teams.send("other", 0, 1);
+      relay.close();
+
+      assertNoAlarm(teams, UNTIL_ANY_ALARM);
+    }
+  }
+
+  /** The group with a gap listener filters by itself, and the other leaves that to the broker. */
   @Tag("long")
   @ParameterizedTest
   @EnumSource
-  void restartsABacklogAPauseDeadLettersAndANewGroupRaiseNothing(Broker broker) throws Exception {
+  void aFilterByTagRaisesNothing(Broker broker) throws Exception {
     try (TwoTeams teams = new TwoTeams(broker)) {
+      String listening = teams.group + "-listening";
+      teams.plain.admin().ensure(teams.spec().groups(teams.group, listening));
+      GapStore store = JdbcGapStore.in(teams.billingTables);
+      teams.startMember(teams.group, builder -> builder.tags("order"));
+      teams.startMember(
+          listening, builder -> builder.tags("order").gapStore(store).onGap(teams.reported::add));
+      OutboxRelay relay = teams.startRelay();
+      teams.awaitHandled(teams.send("order", 0));
+      assertNoAlarm(teams, Duration.ofSeconds(2));
+      teams.send("refund", 0, 1);
+      relay.close();
+      Patience.until("the watermark is read", () -> teams.confirmed(listening) == 3);
+
+      assertNoAlarm(teams, UNTIL_ANY_ALARM);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void messagesOnAnOfflineRocketBrokerRaiseNothing() throws Exception {
+    try (LocalRocketCluster cluster = LocalRocketCluster.startNew();
+        TwoTeams teams =
+            new TwoTeams(
+                Broker.ROCKETMQ,
+                Names.random(),
+                Logins.allAt(cluster.address() + Broker.ROCKET_OPTIONS))) {
       startComparing(teams);
       OutboxRelay relay = teams.startRelay();
-      List<String> sent = new ArrayList<>(teams.send("backlog", 0, 1, 2, 3, 0, 1, 2, 3));
+      List<String> waiting = teams.send("order", 0, 1, 2, 3);
       relay.close();
-      ReliableConsumer first = teams.startMember(teams.group);
-      for (int round = 0; round < 3; round++) {
-        relay = teams.startRelay();
-        ReliableConsumer second = teams.startMember(teams.group);
-        sent.addAll(teams.send("order", 0, 1, 2, 3, 0, 1, 2, 3));
-        sent.addAll(teams.send("bad", round));
-        first.close();
-        first = second;
-        relay.close();
+      // The group knows the watermarks, whichever broker has their topic.
+      for (Delivery record : teams.lose(nameFor(teams.topic), nameFor(teams.group), 1)) {
+        String header = record.asReceived().headers().getOrDefault(Watermark.HEADER, "");
+        teams
+            .ledger(teams.group)
+            .saveWatermarks(RelayWatermark.read(header).orElseThrow().chains(), 1);
       }
+      assertEquals(5, teams.confirmed(teams.group));
+      cluster.killSecondMaster();
+      teams.startMember(teams.group);
+      Patience.until(
+          "the other broker delivers", () -> waiting.stream().anyMatch(teams.handled::contains));
+
+      assertNoAlarm(teams, UNTIL_ANY_ALARM);
+      assertFalse(teams.handled.containsAll(waiting));
+      cluster.start();
+      teams.awaitHandled(waiting);
+      assertNoAlarm(teams, UNTIL_ANY_ALARM);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aRocketGroupWithoutTheNameServerComparesNothingAndWarnsOfNothing() throws Exception {
+    String address = Broker.ROCKETMQ.address();
+    String proxyOnly = address.replaceFirst("namesrv=[^&]*", "namesrv=none");
+    try (LoggedWarnings warnings = new LoggedWarnings();
+        TwoTeams teams =
+            new TwoTeams(
+                Broker.ROCKETMQ,
+                Names.random(),
+                new Logins(address, address, address, proxyOnly))) {
+      teams.ensure();
+      OutboxRelay relay = teams.startRelay();
+      List<String> sent = teams.send("order", 0);
+      relay.close();
+      teams.startMember(teams.group);
       teams.awaitHandled(sent);
 
-      String newGroup = teams.group + "-new";
-      teams.startMember(newGroup);
-      teams.billing.admin().ensure(teams.spec().groups(teams.group, newGroup));
-      first.pause();
-      relay = teams.startRelay();
-      sent.addAll(teams.send("order", 0, 1, 3));
+      assertFalse(Patience.holdsWithin(UNTIL_ANY_ALARM, () -> teams.confirmed(teams.group) > 0));
+      assertEquals(List.of(), teams.ledger(teams.group).readComparedSources());
+      assertEquals(List.of(), warnings.containing("confirmed messages"));
+    }
+  }
+
+  /** The pattern of a listener chooses among the topics that its version lists. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void noPatternBringsAWatermarkToAHandler(Broker broker) throws Exception {
+    try (TwoTeams teams = new TwoTeams(broker)) {
+      String side = nameFor(teams.topic);
+      String listing = broker == Broker.RABBITMQ ? Servers.rabbitmq().address() : broker.address();
+      teams.ensure();
+      Patience.until("it is listed", () -> matching(listing, "orders.*").contains(teams.topic));
+      assertFalse(matching(listing, ".*").contains(side));
+      List<String> ofLastRelease = LastRelease.listTopics(listing);
+      assertTrue(ofLastRelease.contains(side) && !side.matches("orders.*"));
+
+      Set<String> gaps = ConcurrentHashMap.newKeySet();
+      try (LoggedWarnings warnings = new LoggedWarnings();
+          var _ = LastRelease.startMember(teams, side, gaps)) {
+        for (int run = 0; run < 3; run++) {
+          OutboxRelay relay = teams.startRelay();
+          teams.send("order", 0);
+          relay.close();
+        }
+        Patience.until("they are skipped", () -> !warnings.containing(UNREADABLE).isEmpty());
+        Patience.until(
+            "they are acknowledged",
+            () -> teams.plain.admin().backlog(side, teams.group).messages() == 0);
+        assertEquals(1, warnings.containing(UNREADABLE).size());
+      }
+      assertEquals(Set.of(), teams.handled);
+      assertEquals(Set.of(), gaps);
+    }
+  }
+
+  private static List<String> matching(String address, String pattern) {
+    try (Bowline bowline = Patience.connect(address)) {
+      return bowline.admin().topics().stream().filter(topic -> topic.matches(pattern)).toList();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aMemberOfTheLastReleaseSkipsFewProbesAndItsSuccessorReportsTheLoss() throws Exception {
+    try (TwoTeams teams = new TwoTeams(Broker.RABBITMQ);
+        LoggedWarnings warnings = new LoggedWarnings()) {
+      startComparing(teams);
+      OutboxRelay relay = teams.startRelay();
+      teams.send("lost", 0, 1, 2, 3);
+      teams.lose(teams.topic, teams.group, 4);
       relay.close();
-      teams.startRelay();
-      Patience.until(
-          "both groups have read all watermarks",
-          () ->
-              teams.confirmed(teams.group) == sent.size() + 1
-                  && teams.confirmed(newGroup) == sent.size() + 1);
-      assertNoAlarm(teams, UNTIL_ANY_ALARM);
-      first.resume();
-      teams.awaitHandled(sent);
-      assertNoAlarm(teams, UNTIL_ANY_ALARM);
-      assertEquals(List.of(), teams.gaps(newGroup));
+      Set<String> gaps = ConcurrentHashMap.newKeySet();
+      ConnectionFactory rabbit = new ConnectionFactory();
+      rabbit.setPort(URI.create(teams.logins.owner()).getPort());
+      rabbit.setHost(URI.create(teams.logins.owner()).getHost());
+      try (var _ = LastRelease.startMember(teams, teams.topic, gaps);
+          Connection connection = rabbit.newConnection()) {
+        Channel channel = connection.createChannel();
+        String probes = channel.queueDeclare().getQueue();
+        for (int lane = 0; lane < TwoTeams.LANES; lane++) {
+          String queue = RabbitNames.queue(teams.topic, teams.group, lane);
+          channel.queueBind(probes, nameFor(teams.topic), RabbitNames.replayRoutingKey(queue));
+        }
+        teams.startMember(teams.group);
+        Patience.until("a probe is skipped", () -> !warnings.containing(UNREADABLE).isEmpty());
+        assertFalse(
+            Patience.holdsWithin(Duration.ofSeconds(15), () -> countOf(channel, probes) > 25),
+            "30 checks send a probe each");
+        assertEquals(1, teams.handled.size());
+        assertEquals(Set.of(), gaps);
+      }
+
+      teams.awaitGaps("0:1-1 GAP", "1:1-1 GAP", "2:1-1 GAP", "3:1-1 GAP");
+    }
+  }
+
+  private static long countOf(Channel channel, String queue) {
+    try {
+      return channel.messageCount(queue);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.gap.Gap;
@@ -28,13 +29,14 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -48,46 +50,77 @@ final class TwoTeams implements AutoCloseable {
     RABBITMQ,
     ROCKETMQ;
 
+    static final String ROCKET_OPTIONS = "&await=1s&invisible=10s";
+
     String address() {
       return switch (this) {
         case KAFKA -> Servers.kafka().address();
         case RABBITMQ -> Servers.rabbitmq().address().replaceFirst("\\?.*", "") + "?heartbeat=3";
-        case ROCKETMQ -> Servers.rocketmq().address() + "&await=1s&invisible=10s";
+        case ROCKETMQ -> Servers.rocketmq().address() + ROCKET_OPTIONS;
       };
     }
   }
 
-  record Names(String topic, String group) {}
+  record Names(String topic, String group) {
+    static Names random() {
+      return new Names("orders" + UUID.randomUUID(), "billing" + UUID.randomUUID());
+    }
+  }
 
-  final String topic = "orders" + UUID.randomUUID();
-  final String group = "billing" + UUID.randomUUID();
+  /** The broker's address for its owner, for whoever creates the topics, and for each team. */
+  record Logins(String owner, String creator, String shop, String billing) {
+    static Logins allAt(String address) {
+      return new Logins(address, address, address, address);
+    }
+  }
+
+  final String topic;
+  final String group;
+  final Logins logins;
   final Set<String> handled = ConcurrentHashMap.newKeySet();
   final Set<Gap> reported = ConcurrentHashMap.newKeySet();
   final Bowline shop;
   final Bowline billing;
+
+  /** Has all rights. */
   final Transport plain;
 
   final HikariDataSource shopTables;
   final HikariDataSource billingTables;
+
+  /** For the members that start from now on. They check watermarks ten times as often. */
+  Duration reconcileEvery = Duration.ofSeconds(5);
+
   final JdbcOutbox outbox;
-  private final String shopAddress;
   private final List<JdbcInbox> inboxes = new ArrayList<>();
 
   TwoTeams(Broker broker) throws SQLException {
-    this(broker, _ -> broker.address(), _ -> broker.address());
+    this(broker, Names.random(), Logins.allAt(broker.address()));
   }
 
-  /** Each function returns the address of a team, given the names of the topic and the group. */
-  TwoTeams(Broker broker, Function<Names, String> shopLogin, Function<Names, String> billingLogin)
-      throws SQLException {
+  TwoTeams(Broker broker, Names names, Logins logins) throws SQLException {
+    this.topic = names.topic();
+    this.group = names.group();
+    this.logins = logins;
     boolean shopHasPostgres = broker != Broker.RABBITMQ;
     shopTables = newDatabase(shopHasPostgres);
     billingTables = newDatabase(!shopHasPostgres);
     outbox = JdbcOutbox.in(shopTables, "shop");
-    shopAddress = shopLogin.apply(new Names(topic, group));
-    shop = Patience.connect(shopAddress);
-    billing = Patience.connect(billingLogin.apply(new Names(topic, group)));
-    plain = Transports.open(Patience.config(broker.address()));
+    shop = Patience.connect(logins.shop());
+    billing = Patience.connect(logins.billing());
+    plain = Transports.open(Patience.config(logins.owner()));
+  }
+
+  /** Each team has a login with only the rights that the broker's page in the manual names. */
+  static TwoTeams withManualRights(Broker broker) throws Exception {
+    Names names = Names.random();
+    return new TwoTeams(broker, names, new ManualRights(names, true).createOn(broker));
+  }
+
+  /** As {@link #withManualRights}, by the manual of 2.0.0. */
+  static TwoTeams withRightsOfLastRelease(Broker broker) throws Exception {
+    Names names = Names.random();
+    return new TwoTeams(broker, names, new ManualRights(names, false).createOn(broker));
   }
 
   private static HikariDataSource newDatabase(boolean isPostgres) throws SQLException {
@@ -111,6 +144,13 @@ final class TwoTeams implements AutoCloseable {
     return TopicSpec.of(topic).lanes(LANES).groups(group).deadLetters(topic + "-dead");
   }
 
+  /** Creates the topics and the group with the creator's login. */
+  void ensure() {
+    try (Transport creator = Transports.open(Patience.config(logins.creator()))) {
+      creator.admin().ensure(spec());
+    }
+  }
+
   OutboxRelay startRelay() {
     return startRelay(true);
   }
@@ -121,12 +161,15 @@ final class TwoTeams implements AutoCloseable {
         .start();
   }
 
-  /** Starts a member that checks its watermarks twice a second, and cannot process "bad". */
+  /** Starts a member that cannot process "bad". Any group but {@link #group} starts at the end. */
   ReliableConsumer startMember(String ofGroup) {
-    JdbcInbox inbox =
-        JdbcInbox.in(billingTables, ofGroup).reconcileEvery(Duration.ofSeconds(5)).open();
+    return startMember(ofGroup, builder -> builder.onGap(reported::add));
+  }
+
+  ReliableConsumer startMember(String ofGroup, UnaryOperator<ConsumerBuilder> settings) {
+    JdbcInbox inbox = JdbcInbox.in(billingTables, ofGroup).reconcileEvery(reconcileEvery).open();
     inboxes.add(inbox);
-    var builder = billing.consumer(topic, ofGroup).concurrency(2).onGap(reported::add);
+    var builder = settings.apply(billing.consumer(topic, ofGroup).concurrency(2));
     return (ofGroup.equals(group) ? builder.deadLetters(topic + "-dead") : builder.fromNewest())
         .start(
             inbox.handler((order, _) -> {
@@ -140,17 +183,22 @@ final class TwoTeams implements AutoCloseable {
   }
 
   /** Sends an order to each of these lanes, and waits until the broker has confirmed them. */
-  List<String> send(String kind, int... lanes) throws Exception {
-    List<String> ids = new ArrayList<>();
-    for (int lane : lanes) {
-      String key = keyOf(lane);
-      String id = kind + UUID.randomUUID();
-      outbox.inTransaction(
-          connection -> outbox.append(connection, Message.to(topic).key(key).id(id).text(id)));
-      ids.add(id);
-    }
+  List<String> send(String kind, int... lanes) {
+    List<String> ids = IntStream.of(lanes).mapToObj(lane -> append(kind, lane)).toList();
     Patience.until("the outbox is empty", () -> outbox.pending(1).rows() == 0);
     return ids;
+  }
+
+  /** Appends an order whose tag is its kind, and returns its id. */
+  String append(String kind, int lane) {
+    String id = kind + UUID.randomUUID();
+    Message order = Message.to(topic).key(keyOf(lane)).id(id).tag(kind).text(id);
+    try {
+      outbox.inTransaction(connection -> outbox.append(connection, order));
+    } catch (Exception failure) {
+      throw new IllegalStateException("Appending " + id, failure);
+    }
+    return id;
   }
 
   static String keyOf(int lane) {
@@ -165,8 +213,22 @@ final class TwoTeams implements AutoCloseable {
     Patience.until("the orders are handled", () -> handled.containsAll(ids));
   }
 
+  /** Waits until the group's record is older than the margin for the clocks of senders. */
+  void awaitUnbrokenRecord() {
+    Patience.until(
+        "the margin for clocks has passed",
+        () -> ledger(group).readUnbrokenSince() < Instant.now().toEpochMilli());
+  }
+
+  void awaitGaps(String... expected) {
+    Patience.until(
+        "the gaps are " + List.of(expected),
+        () -> gaps(group).equals(List.of(expected)),
+        () -> gaps(group));
+  }
+
   /** Removes records behind the back of a stopped group, which to it is a loss at the broker. */
-  void lose(String ofTopic, String ofGroup, int atLeast) {
+  List<Delivery> lose(String ofTopic, String ofGroup, int atLeast) {
     LaneListener ignored =
         new LaneListener() {
           @Override
@@ -190,6 +252,7 @@ final class TwoTeams implements AutoCloseable {
             return polled.isEmpty() && taken.size() >= atLeast;
           });
     }
+    return taken;
   }
 
   WatermarkLedger ledger(String ofGroup) {
@@ -223,7 +286,7 @@ final class TwoTeams implements AutoCloseable {
   /** Runs a printed command with the shop's database and its login at the broker. */
   Shell.Result runAsShop(String command) {
     Map<String, String> variables =
-        Map.of("\"$BROKER\"", shopAddress, "\"$OUTBOX_STORE\"", shopTables.getJdbcUrl());
+        Map.of("\"$BROKER\"", logins.shop(), "\"$OUTBOX_STORE\"", shopTables.getJdbcUrl());
     return Shell.run(
         Shell.patient(
             Stream.of(command.split(" "))
