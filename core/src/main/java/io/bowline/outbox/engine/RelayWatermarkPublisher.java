@@ -15,8 +15,10 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
+import io.bowline.transport.engine.QueueInspection;
 import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -62,6 +64,9 @@ final class RelayWatermarkPublisher {
 
   private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
+  /** Each chain costs two queries. */
+  private static final int MAX_CHAINS_PER_REPETITION = 5_000;
+
   private static final int MAX_TOPICS = 10_000;
 
   private final Connected broker;
@@ -75,6 +80,7 @@ final class RelayWatermarkPublisher {
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private long nextRepeatNanos;
   private long nextRunNanos;
+  private int repeatedChains;
 
   /** The fingerprint of the broker; 0 until it is known. */
   private volatile long fingerprint;
@@ -180,7 +186,8 @@ final class RelayWatermarkPublisher {
       fingerprint = BrokerIdentity.fetchFingerprint(broker);
     }
     recordChains();
-    Set<SentChain> chains = new HashSet<>(repeats ? store.readChains(fingerprint) : List.of());
+    Set<SentChain> chains =
+        new HashSet<>(repeats ? takeTurn(store.readChains(fingerprint)) : List.of());
     synchronized (this) {
       for (TopicState topic : topics.values()) {
         if (repeats || isDue.test(topic)) {
@@ -197,6 +204,20 @@ final class RelayWatermarkPublisher {
         .sorted(Comparator.comparingLong(SentChain::epoch).thenComparingInt(SentChain::lane))
         .collect(Collectors.groupingBy(SentChain::topic))
         .forEach(this::publishChains);
+  }
+
+  /** The chains of this repetition. They take turns if they are too many, the newest runs first. */
+  private synchronized List<SentChain> takeTurn(List<SentChain> chains) {
+    List<SentChain> ordered = new ArrayList<>(chains);
+    ordered.sort(
+        Comparator.comparingLong(SentChain::epoch)
+            .reversed()
+            .thenComparing(SentChain::topic)
+            .thenComparingInt(SentChain::lane));
+    int from = repeatedChains < ordered.size() ? repeatedChains : 0;
+    int to = Math.min(ordered.size(), from + MAX_CHAINS_PER_REPETITION);
+    repeatedChains = to < ordered.size() ? to : 0;
+    return ordered.subList(from, to);
   }
 
   private void recordChains() {
@@ -235,12 +256,14 @@ final class RelayWatermarkPublisher {
   /** A transport fails a first send at once while its client still looks for the topic. */
   private void send(Outgoing watermark) throws InterruptedException {
     long deadline = nowNanos() + RETRY_FOR_NANOS;
+    // A broker with queues rejects a watermark for as long as no group reads them.
+    boolean mayLookForTopic = !(broker.transport().admin() instanceof QueueInspection);
     while (true) {
       try {
         broker.machine().join(broker.transport().send(watermark));
         return;
       } catch (RuntimeException failure) {
-        if (isRefusal(failure) || nowNanos() - deadline > 0) {
+        if (!mayLookForTopic || isRefusal(failure) || nowNanos() - deadline > 0) {
           throw failure;
         }
         Threads.pause(broker.machine(), RETRY_PAUSE);

@@ -30,6 +30,7 @@ final class RelayWatermarkPublisherTest {
   private final AtomicLong nanos = new AtomicLong();
   private final ScriptedTransport transport = new ScriptedTransport();
   private final Set<SentChain> recorded = new HashSet<>();
+  private final Set<SentChain> published = new HashSet<>();
   private final Map<String, List<Long>> minutesOfRecords = new HashMap<>();
 
   RelayWatermarkPublisherTest() {
@@ -112,6 +113,19 @@ final class RelayWatermarkPublisherTest {
     assertEachTopicHasRecordsAt(0L, 5L, 7L, 10L, 15L);
   }
 
+  @Test
+  void moreChainsThanOneRepetitionHoldsAreRepeatedInTurn() {
+    for (int n = 0; n < 12_000; n++) {
+      recorded.add(new SentChain("orders", n % 8, "shop", n / 8));
+    }
+    RelayWatermarkPublisher relay = startRelay(true);
+
+    pass(Duration.ofMinutes(1), relay::startIfDue);
+    assertEquals(5_000, published.size());
+    pass(Duration.ofMinutes(10), relay::startIfDue);
+    assertEquals(recorded, published);
+  }
+
   private final class ChainsInMemory implements RecordedChains {
     @Override
     public void record(Collection<SentChain> chains, long broker) {
@@ -125,6 +139,7 @@ final class RelayWatermarkPublisherTest {
 
     @Override
     public List<ConfirmedNumbers> readNumbers(Collection<SentChain> chains) {
+      published.addAll(chains);
       return chains.stream()
           .map(one ->
               new ConfirmedNumbers(one.source(), one.epoch(), one.lane(), List.of(new Range(1, 9))))

@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +26,6 @@ import java.util.Map;
  * {@link OutboxNoteRows} does, so they need no further table or right. Thread-safe.
  */
 public final class JdbcRecordedChains implements RecordedChains {
-  /** How many chains are read, the last recorded first. Each costs two queries. */
-  private static final int MAX_CHAINS = 5_000;
-
   /** How many of a chain's highest numbers are read. */
   private static final int HIGHEST_NUMBERS = 32;
 
@@ -107,8 +103,6 @@ public final class JdbcRecordedChains implements RecordedChains {
         .run("Reading the chains of outbox " + outbox, this::readNotesAndDeleteUnused)
         .stream()
         .filter(note -> note.text.startsWith(Long.toHexString(broker) + ";"))
-        .sorted(Comparator.comparingLong(Note::recordedAt).reversed())
-        .limit(MAX_CHAINS)
         .map(JdbcRecordedChains::parse)
         .toList();
   }
