@@ -17,6 +17,7 @@ import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.repair.engine.SelfCheckSource;
 import io.bowline.repair.engine.UnfinishedNumbers;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
@@ -26,11 +27,14 @@ import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,10 +59,13 @@ public final class WatermarkCheck {
   private static final int CHECKS_AFTER_REFUSAL = 5;
 
   /**
-   * A probe can be lost too, or reach a member of 2.0.0, which logs it. It is repeated after so
-   * many checks, and then whenever their count has doubled.
+   * A probe is repeated, or a backlog is read, after so many checks and whenever their count has
+   * doubled. A probe can be lost too, or reach a member of 2.0.0, which logs it.
    */
-  private static final int FIRST_REPEATED_PROBE = 4;
+  private static final int FIRST_REPETITION = 4;
+
+  private static final int MAX_BACKLOG_READ = 200;
+  private static final Duration BACKLOG_READ_TIMEOUT = Duration.ofSeconds(15);
 
   /** A few threads, since joining a group takes seconds. */
   private static final ScheduledExecutorService TIMER =
@@ -98,6 +105,10 @@ public final class WatermarkCheck {
       this.watermark = watermark;
       this.lowestUnfinished = lowestUnfinished;
       this.sinceNanos = sinceNanos;
+    }
+
+    boolean isRepetitionDue() {
+      return attempts >= FIRST_REPETITION && Integer.bitCount(attempts) == 1;
     }
   }
 
@@ -262,7 +273,7 @@ public final class WatermarkCheck {
           && state != null
           && state.missing().stream().anyMatch(ChainState.Absent::told)) {
         Suspect reported = new Suspect(watermark, 0, clock.nanos());
-        reported.attempts = FIRST_REPEATED_PROBE; // a lane with messages has an owner anyway
+        reported.attempts = FIRST_REPETITION; // a lane with messages has an owner anyway
         unchanged.add(reported);
       }
       if (unfinished.isEmpty()) {
@@ -292,6 +303,10 @@ public final class WatermarkCheck {
     long askedAtNanos = clock.nanos();
     Backlog backlog = broker.transport().admin().backlogWithAge(topic, group);
     Optional<LaneProbing> probing = probing();
+    IntPredicate isLaneDrained =
+        probing.isEmpty() && unchanged.stream().anyMatch(Suspect::isRepetitionDue)
+            ? findDrainedLanes(backlog)
+            : _ -> false;
     for (Suspect suspect : unchanged) {
       int lane = suspect.watermark.lane();
       if (lane >= lanes) {
@@ -302,9 +317,31 @@ public final class WatermarkCheck {
         probeIfDue(suspect, isEmpty, probing.get());
       } else if (countsAll(backlog)
           && (isEmpty
+              || isLaneDrained.test(lane)
               || isNewerThan(backlog, Duration.ofNanos(askedAtNanos - suspect.sinceNanos)))) {
         proofs.add(suspect.watermark);
       }
+      suspect.attempts++;
+    }
+  }
+
+  /** Reads a small backlog that is not counted by lanes, since it may all be behind one message. */
+  private IntPredicate findDrainedLanes(Backlog backlog) {
+    if (backlog.messages() == 0
+        || backlog.messages() > MAX_BACKLOG_READ
+        || !backlog.heldBack().isEmpty()) {
+      return _ -> false;
+    }
+    Set<Integer> waiting = new HashSet<>();
+    long deadline = clock.nanos() + BACKLOG_READ_TIMEOUT.toNanos();
+    try (BacklogCursor cursor = broker.transport().admin().browse(topic, group).orElseThrow()) {
+      while (!cursor.isAtEnd()) {
+        if (closed || clock.nanos() - deadline > 0) {
+          return _ -> false;
+        }
+        cursor.next(MIN_PAUSE).forEach(delivery -> waiting.add(delivery.lane()));
+      }
+      return lane -> !waiting.contains(lane);
     }
   }
 
@@ -321,14 +358,11 @@ public final class WatermarkCheck {
   }
 
   private void probeIfDue(Suspect suspect, boolean isLaneEmpty, LaneProbing probing) {
-    int attempts = suspect.attempts;
-    if (attempts == 0
-        || (isLaneEmpty && attempts >= FIRST_REPEATED_PROBE && Integer.bitCount(attempts) == 1)) {
+    if (suspect.attempts == 0 || (isLaneEmpty && suspect.isRepetitionDue())) {
       for (String header : new RelayWatermark(topic, List.of(suspect.watermark)).toHeaders()) {
         probing.sendProbe(topic, group, suspect.watermark.lane(), header);
       }
     }
-    suspect.attempts++;
   }
 
   private static boolean countsAll(Backlog backlog) {
