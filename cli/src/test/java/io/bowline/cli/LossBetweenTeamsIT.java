@@ -27,6 +27,7 @@ import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocketCluster;
 import io.bowline.testkit.servers.Servers;
@@ -39,6 +40,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -213,11 +216,11 @@ final class LossBetweenTeamsIT {
   private static void startComparing(TwoTeams teams) throws Exception {
     teams.ensure();
     ReliableConsumer member = teams.startMember(teams.group);
+    teams.awaitUnbrokenRecord();
     OutboxRelay relay = teams.startRelay();
     teams.awaitHandled(teams.send("order", 0));
     relay.close();
     Patience.until("the shop is compared", () -> teams.confirmed(teams.group) == 1);
-    teams.awaitUnbrokenRecord();
     member.close();
   }
 
@@ -300,6 +303,7 @@ final class LossBetweenTeamsIT {
       teams.startMember(teams.group, builder -> builder.tags("order"));
       teams.startMember(
           listening, builder -> builder.tags("order").gapStore(store).onGap(teams.reported::add));
+      teams.awaitWatermarkQueue(listening);
       OutboxRelay relay = teams.startRelay();
       teams.awaitHandled(teams.send("order", 0));
       assertNoAlarm(teams, Duration.ofSeconds(2));
@@ -366,6 +370,43 @@ final class LossBetweenTeamsIT {
       assertFalse(Patience.holdsWithin(UNTIL_ANY_ALARM, () -> teams.confirmed(teams.group) > 0));
       assertEquals(List.of(), teams.ledger(teams.group).readComparedSources());
       assertEquals(List.of(), warnings.containing("confirmed messages"));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void onRocketAFailingMessageHidesNoLossInAnotherLane() throws Exception {
+    try (TwoTeams teams = new TwoTeams(Broker.ROCKETMQ)) {
+      startComparing(teams);
+      OutboxRelay relay = teams.startRelay();
+      teams.send("lost", 0);
+      teams.lose(teams.topic, teams.group, 1);
+      teams.send("failing", 1, 1);
+      relay.close();
+      teams.startMember(teams.group, builder -> builder.retry(Retry.forever()));
+
+      teams.awaitGaps("0:1-1 GAP");
+      assertFalse(Patience.holdsWithin(UNTIL_ANY_ALARM, () -> teams.gaps(teams.group).size() > 1));
+    }
+  }
+
+  @Test
+  void onRabbitAGroupThatChecksNoWatermarksGetsNoQueueAndDelaysNoRelay() throws Exception {
+    try (TwoTeams teams = new TwoTeams(Broker.RABBITMQ)) {
+      teams.ensure();
+      assertThrows(
+          TransportException.class,
+          () -> teams.plain.admin().backlog(nameFor(teams.topic), nameFor(teams.group)));
+
+      List<Duration> closes = new ArrayList<>();
+      for (int run = 0; run < 3; run++) {
+        OutboxRelay relay = teams.startRelay();
+        teams.send("order", 0);
+        long began = System.nanoTime();
+        relay.close();
+        closes.add(Duration.ofNanos(System.nanoTime() - began));
+      }
+      assertTrue(Collections.min(closes).toSeconds() < 3, closes::toString);
     }
   }
 

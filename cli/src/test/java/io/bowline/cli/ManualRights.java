@@ -224,14 +224,16 @@ final class ManualRights {
     String topics = (hasWatermarks ? "^(bowline-watermarks-)?" : "^") + topic;
     String sending = "([.]lanes|[.]lane-[0-9]+)?$";
     String creating = topics + "(-dead)?([.]|$)";
-    String checking =
-        hasWatermarks ? "|^(%s([.]|$)|%s[.]%s[.])".formatted(nameFor(topic), topic, group) : "";
+    String watermarks = hasWatermarks ? "|^" + nameFor(topic) + "([.]|$)" : "";
+    String probing = hasWatermarks ? "|^%s[.]%s[.]".formatted(topic, group) : "";
     return new Logins(
         Broker.RABBITMQ.address(),
         createRabbitUser(creating, creating, creating),
         createRabbitUser("^$", topics + sending, "^$"),
         createRabbitUser(
-            "^$", "^" + dead + sending + checking, "^" + topic + "(-dead)?([.]|$)" + checking));
+            "^$" + watermarks,
+            "^" + dead + sending + watermarks + probing,
+            "^" + topic + "(-dead)?([.]|$)" + watermarks));
   }
 
   private static String createRabbitUser(String configure, String write, String read) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static io.bowline.transport.engine.WatermarkTopics.nameFor;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
@@ -23,6 +25,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -161,7 +164,7 @@ final class TwoTeams implements AutoCloseable {
         .start();
   }
 
-  /** Starts a member that cannot process "bad". Any group but {@link #group} starts at the end. */
+  /** Starts a member that fails at "bad" and "failing". Any other group starts at the end. */
   ReliableConsumer startMember(String ofGroup) {
     return startMember(ofGroup, builder -> builder.onGap(reported::add));
   }
@@ -175,6 +178,9 @@ final class TwoTeams implements AutoCloseable {
             inbox.handler((order, _) -> {
               if (ofGroup.equals(group)) {
                 handled.add(order.id());
+                if (order.id().startsWith("failing")) {
+                  throw new IllegalStateException("a partner is away");
+                }
                 if (order.id().startsWith("bad")) {
                   throw new Unprocessable("a bug");
                 }
@@ -215,9 +221,23 @@ final class TwoTeams implements AutoCloseable {
 
   /** Waits until the group's record is older than the margin for the clocks of senders. */
   void awaitUnbrokenRecord() {
+    awaitWatermarkQueue(group);
     Patience.until(
         "the margin for clocks has passed",
         () -> ledger(group).readUnbrokenSince() < Instant.now().toEpochMilli());
+  }
+
+  /** On RabbitMQ, watermarks reach a group only once a member has created its queue for them. */
+  void awaitWatermarkQueue(String ofGroup) {
+    Patience.until(
+        "the group can get watermarks",
+        () -> {
+          try {
+            return plain.admin().backlog(nameFor(topic), nameFor(ofGroup)).messages() >= 0;
+          } catch (TransportException missing) {
+            return false;
+          }
+        });
   }
 
   void awaitGaps(String... expected) {

@@ -172,7 +172,9 @@ public final class RabbitAdmin
                         "" + count,
                         "no queue to apply them to: name the groups")));
       }
-      for (String group : spec.groups()) {
+      // Only a group that checks watermarks needs a queue for them, so its reader creates that.
+      boolean isForWatermarks = WatermarkTopics.isWatermarkTopic(spec.topic());
+      for (String group : isForWatermarks ? List.<String>of() : spec.groups()) {
         parts.addAll(provideGroup(spec.topic(), group, topic, storage, mode));
       }
     }
