@@ -153,7 +153,7 @@ final class RepairBetweenTeamsIT {
   @Test
   void theLogAndTheConsoleHaveTheCommandToo() throws Exception {
     Logger log =
-        (Logger) LoggerFactory.getLogger("io.bowline.consumer.engine.gap.RepairCommandLog");
+        (Logger) LoggerFactory.getLogger("io.bowline.consumer.engine.reconcile.RepairCommandLog");
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.list = new CopyOnWriteArrayList<>();
     logged.start();

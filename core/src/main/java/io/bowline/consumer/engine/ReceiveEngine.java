@@ -16,6 +16,7 @@ import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.gap.LaneEndProofs;
 import io.bowline.consumer.engine.gap.ServerChanged;
 import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.reconcile.RepairCommandLog;
 import io.bowline.consumer.engine.retrystore.RetryStoreCoordinator;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.GroupStartPosition;
@@ -125,7 +126,8 @@ public final class ReceiveEngine
             parts.hasInbox(),
             parts.machine().clock(),
             parts.threads(),
-            parts.meters().gapMeters());
+            parts.meters().gapMeters(),
+            new RepairCommandLog(settings, parts.threads()::execute)::logIfDue);
     parts.meters().registerStoreUnreachableGauge(gaps::isSaveFailing);
   }
 

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.engine.PercentEncoder;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import java.net.URLDecoder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,7 +67,7 @@ public final class ResentCopies {
 
   private static Optional<String> decode(String text) {
     try {
-      return Optional.of(URLDecoder.decode(text, UTF_8));
+      return Optional.of(StampParser.percentDecode(text));
     } catch (IllegalArgumentException malformed) {
       return Optional.empty();
     }

@@ -263,7 +263,7 @@ public final class StampParser {
     return (int) span;
   }
 
-  private static String percentDecode(String text) {
+  static String percentDecode(String text) {
     return text.indexOf('%') < 0 ? text : URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
   }
 }

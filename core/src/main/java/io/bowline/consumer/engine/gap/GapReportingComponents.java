@@ -3,7 +3,10 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.gap.Gap;
+import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.ObjLongConsumer;
 
 /** What a consumer keeps about lost messages across its subscriptions. */
 public final class GapReportingComponents {
@@ -12,7 +15,10 @@ public final class GapReportingComponents {
   final GapMeters meters;
   final OpenGapView view;
   final GapReporter reporter;
-  final RepairCommandLog repairCommands;
+
+  /** Gets the open gaps and the time in milliseconds, on the polling thread. */
+  final ObjLongConsumer<List<Gap>> afterPoll;
+
   final BrokerLossTracker losses;
   final LostCommitGuard lostCommits;
   final LaneEndProofs laneEndProofs = new LaneEndProofs();
@@ -23,13 +29,14 @@ public final class GapReportingComponents {
       BooleanSupplier hasInbox,
       SteadyClock clock,
       HandlerThreadPool threads,
-      GapMeters meters) {
+      GapMeters meters,
+      ObjLongConsumer<List<Gap>> afterPoll) {
     this.settings = settings;
     this.clock = clock;
     this.meters = meters;
     view = new OpenGapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
-    repairCommands = new RepairCommandLog(settings, threads::execute);
+    this.afterPoll = afterPoll;
     losses = new BrokerLossTracker(settings, reporter, view, clock);
     lostCommits = new LostCommitGuard(settings, hasInbox, meters);
     meters.registerGauges(view);

@@ -5,7 +5,6 @@ import io.bowline.gap.GapStore;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.inbox.engine.InboxGapStore;
 import io.bowline.inbox.engine.InboxLedger;
-import io.bowline.repair.engine.SelfCheckSource;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +22,6 @@ public final class GapStoreChoice {
   /** Null without a store, or without an inbox that can be reconciled. */
   final @Nullable FilteredNumberBuffer filteredNumbers;
 
-  /** Null without a store, or without a SQL inbox. */
-  final @Nullable SelfCheckSource inboxRecords;
-
   private final String whyNone;
   private volatile boolean readsSeveralBrokers;
 
@@ -36,7 +32,6 @@ public final class GapStoreChoice {
       Optional<InboxLedger> ledger,
       String whyNone) {
     this.filteredNumbers = ledger.map(FilteredNumberBuffer::new).orElse(null);
-    this.inboxRecords = ledger.flatMap(one -> one.capability(SelfCheckSource.class)).orElse(null);
     this.store = store;
     this.isNamed = isNamed;
     this.inbox = inbox;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.consumer.engine.gap;
+package io.bowline.consumer.engine.reconcile;
 
+import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.LogSafeText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
@@ -9,6 +11,7 @@ import io.bowline.repair.engine.SelfCheckSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,30 +19,37 @@ import org.slf4j.LoggerFactory;
  * Logs the command that repairs a member's gaps when there are new ones, at most once a minute.
  * Confined to the polling thread, which leaves the inbox's database to another one.
  */
-final class RepairCommandLog {
+public final class RepairCommandLog {
   private static final Logger log = LoggerFactory.getLogger(RepairCommandLog.class);
 
   private static final long PAUSE_MILLIS = Duration.ofMinutes(1).toMillis();
 
   private final GapSettings settings;
+  private final @Nullable SelfCheckSource inbox;
   private final Executor threads;
   private List<Gap> examined = List.of();
   private long nextLogMillis;
 
-  RepairCommandLog(GapSettings settings, Executor threads) {
-    this.settings = settings;
+  public RepairCommandLog(ConsumerSettings consumer, Executor threads) {
+    this.settings = consumer.arrival().gaps();
+    this.inbox =
+        consumer
+            .invocation()
+            .handlerStores()
+            .ledger()
+            .flatMap(ledger -> ledger.capability(SelfCheckSource.class))
+            .orElse(null);
     this.threads = threads;
   }
 
   @SuppressWarnings("ReferenceEquality") // the view replaces its list with each change
-  void logIfDue(List<Gap> open, long nowMillis) {
+  public void logIfDue(List<Gap> open, long nowMillis) {
     if (open == examined || nowMillis < nextLogMillis) {
       return;
     }
     boolean hasNewGap = open.stream().anyMatch(gap -> RepairRequest.covers(gap) && isNew(gap));
     examined = open;
     GapStore store = settings.store();
-    SelfCheckSource inbox = settings.storeChoice().inboxRecords;
     if (hasNewGap && store != null && inbox != null) {
       nextLogMillis = nowMillis + PAUSE_MILLIS;
       threads.execute(() -> readAndLog(inbox, store, open));
