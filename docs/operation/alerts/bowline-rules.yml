@@ -365,8 +365,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.group }} has not checked {{ $labels.topic }} for lost messages for an hour"
-          description: "A WARN has the last failure. Messages are processed as usual."
+          summary: "{{ $labels.group }} has not checked all of {{ $labels.topic }} for lost messages for an hour"
+          description: "A WARN names the failure, or what is no longer compared. Messages are processed as usual."
           runbook: docs/operation/runbooks.md#bowlinenotreconciled
       # The second operand finds a loss that a new instance has counted before its first scrape.
       - alert: BowlineCommitsLost

@@ -20,6 +20,7 @@ final class ConsoleRouter implements AutoCloseable {
           Map.entry("/keys", "Keys"),
           Map.entry("/outbox", "Outbox"),
           Map.entry("/gaps", "Gaps"),
+          Map.entry("/sources", "Sources"),
           Map.entry("/audit", "Audit"));
 
   private static final String START_SEARCH_PATH = "/search/start";
@@ -86,6 +87,8 @@ final class ConsoleRouter implements AutoCloseable {
     changeActionsByPath.put("/gaps/close", gaps::closeRequest);
     changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
     changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
+
+    pagesByPath.put("/sources", new SourcePage(broker, stores)::view);
 
     search = new SearchPages(dead, stores, monitor, settings.named());
     pagesByPath.put("/search", search::view);

@@ -55,6 +55,12 @@ final class CommandSuggestions {
     return String.join(" ", words);
   }
 
+  String gaps() {
+    List<String> words = new ArrayList<>(List.of("bowline gaps", storeAndNames()));
+    words.addAll(options(OPTIONS_OF_STORE::contains));
+    return String.join(" ", words);
+  }
+
   String dismiss(List<String> gapIds, String reason) {
     List<String> words = new ArrayList<>(List.of("bowline gap dismiss", storeAndNames()));
     words.addAll(options(OPTIONS_OF_STORE::contains));

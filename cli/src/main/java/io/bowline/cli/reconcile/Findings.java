@@ -10,6 +10,8 @@ import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.ResendSelection;
 import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.SeenSource;
+import io.bowline.repair.engine.SeenSource.Comparison;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -33,6 +35,8 @@ final class Findings {
   final List<SkippedCheck> unchecked = new ArrayList<>();
   final List<CheckedGap> gaps = new ArrayList<>();
 
+  final List<SeenSource> sources = new ArrayList<>();
+
   /** The settled gaps that this run has closed. */
   final Set<Gap> closedGaps = new HashSet<>();
 
@@ -45,7 +49,7 @@ final class Findings {
   /** The time of the last effect that its sender does not know, or message with a reused id. */
   long lastOfLostCommits;
 
-  /** Whether a part of the span that the user has asked for could not be checked. */
+  /** Whether a time or a relay that the user has asked for could not be checked. */
   boolean isSpanIncomplete;
 
   private final Map<MessageVerdict, Long> counts = new EnumMap<>(MessageVerdict.class);
@@ -122,7 +126,21 @@ final class Findings {
     return gaps.stream().filter(one -> one.state() == state).map(CheckedGap::gap).toList();
   }
 
+  /** The open gaps for which only the sender's operator has the messages. */
+  List<Gap> gapsByNumbers() {
+    return gapsIn(CheckedGap.State.UNEXPLAINED).stream()
+        .filter(gap ->
+            outboxes.isEmpty()
+                || sources.stream()
+                    .anyMatch(one ->
+                        one.comparison() == Comparison.NUMBERS && one.name().equals(gap.source())))
+        .toList();
+  }
+
   int exitStatus() {
+    if (!gapsByNumbers().isEmpty()) {
+      return ExitStatus.PROBLEMS_FOUND;
+    }
     boolean isOpen = isSpanIncomplete || !gapsIn(CheckedGap.State.UNEXPLAINED).isEmpty();
     return counts.keySet().stream()
         .map(this::exitStatusOf)
@@ -133,6 +151,7 @@ final class Findings {
   int exitStatusAfter(Resender.Result resend, boolean dryRun) {
     if ((!dryRun && resend.confirmed() < resend.planned())
         || toResend.isCut()
+        || !gapsByNumbers().isEmpty()
         || count(MessageVerdict.REUSED_ID) > 0
         || count(MessageVerdict.MISSING) > resend.planned()) {
       return ExitStatus.PROBLEMS_FOUND;

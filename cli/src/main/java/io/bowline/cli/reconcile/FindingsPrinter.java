@@ -14,6 +14,8 @@ import io.bowline.repair.engine.CheckedGap;
 import io.bowline.repair.engine.JudgedMessage;
 import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.SeenSource;
+import io.bowline.repair.engine.SeenSource.Comparison;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the findings of a comparison, and the result of its resend, as text or JSON. */
@@ -53,9 +56,12 @@ final class FindingsPrinter {
 
   private void printText(List<Step> steps) {
     printCounts();
+    findings.sources.forEach(one -> output.print(one.describe()));
     printFirstMessages();
+    Set<Gap> byNumbers = Set.copyOf(findings.gapsByNumbers());
     for (Gap gap : findings.gapsIn(CheckedGap.State.UNEXPLAINED)) {
-      output.print("Unexplained gap %s: %s".formatted(ReportedGaps.id(gap), gap));
+      String kind = byNumbers.contains(gap) ? "Open" : "Unexplained";
+      output.print("%s gap %s: %s".formatted(kind, ReportedGaps.id(gap), gap));
     }
     if (!findings.closedGaps.isEmpty()) {
       output.print(
@@ -77,6 +83,13 @@ final class FindingsPrinter {
 
   private void printCounts() {
     ReconcileRequest request = findings.request;
+    if (findings.outboxes.isEmpty()) {
+      output.print(
+          "Group %s of %s has %s. It is compared by numbers, without a verdict for each id."
+              .formatted(
+                  findings.group, findings.topic, Plural.of(findings.gaps.size(), "open gap")));
+      return;
+    }
     if (findings.keptCount() == 0 && findings.count(MessageVerdict.UNKNOWN_TO_SENDER) == 0) {
       output.print(
           "Nothing to check in group %s: outbox %s has kept no message of %s from %s%s."
@@ -189,18 +202,47 @@ final class FindingsPrinter {
     for (MessageVerdict verdict : MessageVerdict.values()) {
       counts.put(jsonNameOf(verdict), findings.count(verdict));
     }
+    boolean hasSpan = !findings.outboxes.isEmpty();
     return fields(
-        "topic", findings.topic,
-        "group", findings.group,
-        "outbox", outboxes(),
-        "since", Instant.ofEpochMilli(findings.since).toString(),
-        "until", Instant.ofEpochMilli(findings.until).toString(),
-        "kept", findings.keptCount(),
-        "counts", counts,
-        "gaps", findings.gaps.stream().map(this::toJson).toList(),
-        "unchecked", output.uncheckedToJson(findings.unchecked),
-        "resend", resend.map(this::toJson).orElse(null),
-        "next", steps.stream().map(this::toJson).toList());
+        "topic",
+        findings.topic,
+        "group",
+        findings.group,
+        "outbox",
+        hasSpan ? outboxes() : null,
+        "since",
+        hasSpan ? Instant.ofEpochMilli(findings.since).toString() : null,
+        "until",
+        hasSpan ? Instant.ofEpochMilli(findings.until).toString() : null,
+        "sources",
+        sourcesToJson(findings.sources),
+        "kept",
+        findings.keptCount(),
+        "counts",
+        counts,
+        "gaps",
+        findings.gaps.stream().map(this::toJson).toList(),
+        "unchecked",
+        output.uncheckedToJson(findings.unchecked),
+        "resend",
+        resend.map(this::toJson).orElse(null),
+        "next",
+        steps.stream().map(this::toJson).toList());
+  }
+
+  static List<Map<String, @Nullable Object>> sourcesToJson(List<SeenSource> sources) {
+    return sources.stream()
+        .map(one ->
+            fields(
+                "source", one.name().isEmpty() ? null : one.name(),
+                "kind", one.comparison() == Comparison.NONE_OF_UNKNOWN_KIND ? "unknown" : "relay",
+                "compared",
+                    switch (one.comparison()) {
+                      case IDS -> "ids";
+                      case NUMBERS -> "numbers";
+                      case NONE_OF_RELAY, NONE_OF_UNKNOWN_KIND -> "no";
+                    }))
+        .toList();
   }
 
   private Map<String, @Nullable Object> toJson(Step step) {

@@ -4,6 +4,7 @@ package io.bowline.cli.reconcile;
 import io.bowline.engine.Plural;
 import io.bowline.repair.engine.Effects.Effect;
 import io.bowline.repair.engine.JudgedMessage;
+import io.bowline.repair.engine.LogPositions;
 import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Progress;
 import io.bowline.repair.engine.Receiver;
@@ -43,7 +44,7 @@ final class GroupComparison {
   /**
    * Compares, and changes nothing.
    *
-   * @param chosen the outboxes whose spans are checked
+   * @param chosen the outboxes whose spans are checked; none to check only gaps and dead letters
    * @param others further outboxes of the topic, which may include those
    * @throws RepairRefused if nothing can be concluded
    */
@@ -58,7 +59,8 @@ final class GroupComparison {
     List<Sender> all = new ArrayList<>(chosen);
     others.forEach(other -> Databases.addUnlessKnown(all, other));
     Reconciliation.Options options =
-        new Reconciliation.Options(true, request.resendsPassed(), progress, null);
+        new Reconciliation.Options(
+            true, request.resendsPassed(), progress, all.isEmpty() ? new LogPositions() : null);
     GroupComparison comparison =
         new GroupComparison(
             receiver, request, Reconciliation.begin(broker, receiver, all, options));
@@ -154,6 +156,7 @@ final class GroupComparison {
         .distinct()
         .forEach(this::addIfAlarming);
     run.judgeOtherLetters(this::addIfAlarming);
+    run.findLetterRefusal().ifPresent(why -> findings.skip("the group's dead letters", why));
     if (run.hasUnreadBacklog()) {
       findings.skip(
           "the backlog beyond its first two million messages",

@@ -11,6 +11,7 @@ import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Resender;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 
 /** Says what the findings mean, and which command to run next. */
@@ -40,6 +41,7 @@ final class NextSteps {
     next.adviseOnPassedMessages();
     next.adviseOnOlderMessages();
     next.adviseOnLostCommits();
+    next.adviseOnGapsByNumbers();
     next.adviseOnGaps();
     next.adviseOnUnlistedMessages();
     return next.steps;
@@ -49,6 +51,7 @@ final class NextSteps {
       Findings findings, CommandSuggestions commands, Resender.Result result, boolean dryRun) {
     NextSteps next = new NextSteps(findings, commands);
     next.adviseOnUnsentMessages(result);
+    next.adviseOnGapsByNumbers();
     if (dryRun && result.planned() > 0) {
       next.add(
           "Other groups skip the copies, but consumers that do not use Bowline ignore their"
@@ -166,6 +169,15 @@ final class NextSteps {
     }
   }
 
+  private void adviseOnGapsByNumbers() {
+    if (!findings.gapsByNumbers().isEmpty()) {
+      add(
+          "Only the sender has the messages of %s. To see how to repair that, run:"
+              .formatted(Plural.of(findings.gapsByNumbers().size(), "open gap")),
+          commands.gaps());
+    }
+  }
+
   /** A dismissal hides a gap's messages, so it is never advised for numbers. */
   private void adviseOnGaps() {
     int stillOpen = findings.gapsIn(CheckedGap.State.SETTLED).size() - findings.closedGaps.size();
@@ -175,7 +187,8 @@ final class NextSteps {
               .formatted(Plural.of(stillOpen, "open gap"), stillOpen == 1 ? "it" : "them"),
           "");
     }
-    List<Gap> unexplained = findings.gapsIn(CheckedGap.State.UNEXPLAINED);
+    List<Gap> unexplained = new ArrayList<>(findings.gapsIn(CheckedGap.State.UNEXPLAINED));
+    unexplained.removeAll(new HashSet<>(findings.gapsByNumbers()));
     if (unexplained.stream().anyMatch(gap -> gap.cause() == Gap.Cause.UNKNOWN)) {
       add(
           "A gap with numbers is unexplained if these outboxes do not keep its messages. If its"

@@ -23,6 +23,8 @@ import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.SeenSource;
+import io.bowline.repair.engine.SeenSource.Comparison;
 import io.bowline.repair.engine.Sender;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -52,12 +54,13 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Exit status 1 if a message is missing, unknown to its sender or has a reused id, and 4 if",
-      "that is in doubt or no group could be checked. With --resend, 0 if all that lack are sent.",
-      "It closes the gaps whose messages have all taken effect.",
+      "that is in doubt, a relay's source is not compared, or no group could be checked. Without",
+      "its outbox, a source is compared by numbers, and an open gap gives 1. With --resend, 0 if",
+      "all that lack are sent. It closes the gaps whose messages have all taken effect.",
       "JSON: topic, group, outbox, since, until, kept, counts, gaps[], unchecked[], resend,"
           + " next[],",
-      "messages[] with verdict, id, key and at. Without GROUP: groups[] of those, and"
-          + " notChecked[].",
+      "sources[] with source, kind (relay, unknown) and compared (ids, numbers, no), messages[]",
+      "with verdict, id, key and at. Without GROUP: groups[] of those, and notChecked[].",
       "",
       "  bowline reconcile kafka://localhost:9092 jdbc:postgresql://db/shop",
       "  bowline reconcile kafka://localhost:9092 jdbc:postgresql://db/shop orders billing --resend"
@@ -126,6 +129,8 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
 
   private final Terminal terminal;
 
+  private record NotChecked(String why, List<SeenSource> sources) {}
+
   public ReconcileCommand(Terminal terminal) {
     super(terminal);
     this.terminal = terminal;
@@ -187,15 +192,17 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     if (found.isEmpty()
         && JdbcRepair.isDeadLetterTopic(databases.ofGroups(), reader.topic())
         && JdbcRepair.findGroups(databases.ofGroups()).contains(reader)) {
-      printNotChecked(Map.of(reader, describeLackOfSender(databases, reader)), true);
+      printNotChecked(
+          Map.of(reader, new NotChecked(describeLackOfSender(databases, reader), List.of())), true);
       return ExitStatus.OK;
     }
-    if (chosen.isEmpty()) {
+    List<SeenSource> sources = readSources(receiver, chosen);
+    if (chosen.isEmpty() && !hasAny(sources, Comparison.NUMBERS)) {
       RepairConditions.requireGroup(receiver);
-      printNotChecked(Map.of(reader, NO_SENDER), true);
+      printNotChecked(Map.of(reader, new NotChecked(NO_SENDER, sources)), true);
       return ExitStatus.INCONCLUSIVE;
     }
-    Findings findings = compare(bowline, receiver, chosen, found, progress);
+    Findings findings = compare(bowline, receiver, chosen, found, sources, progress);
     Optional<Resender.Result> resent =
         resend ? Optional.of(resend(bowline, findings, progress)) : Optional.empty();
     progress.erase();
@@ -203,6 +210,15 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     return resent
         .map(result -> findings.exitStatusAfter(result, changeOptions.isDryRun()))
         .orElseGet(findings::exitStatus);
+  }
+
+  private List<SeenSource> readSources(Receiver receiver, List<Sender> senders) {
+    long from = since == null ? 0 : since.instant().toEpochMilli();
+    return SeenSource.readAll(receiver, senders, from, Map.of());
+  }
+
+  private static boolean hasAny(List<SeenSource> sources, Comparison comparison) {
+    return sources.stream().anyMatch(one -> one.comparison() == comparison);
   }
 
   private static Receiver openReceiver(Databases databases, GroupOfTopic reader) {
@@ -226,7 +242,7 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
           "No group%s has an inbox or a gap store in this database: check STORE%s."
               .formatted(topic == null ? "" : " of " + topic, topic == null ? "" : " and TOPIC"));
     }
-    Map<GroupOfTopic, String> notChecked = new LinkedHashMap<>();
+    Map<GroupOfTopic, NotChecked> notChecked = new LinkedHashMap<>();
     int status = ExitStatus.OK;
     int checked = 0;
     printIfJson("{\"groups\": [");
@@ -243,7 +259,11 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     }
     printIfJson("],");
     printNotChecked(notChecked, false);
-    return checked == 0 ? ExitStatus.INCONCLUSIVE : status;
+    boolean isOpen =
+        checked == 0
+            || notChecked.values().stream()
+                .anyMatch(one -> hasAny(one.sources, Comparison.NONE_OF_RELAY));
+    return Findings.worseOf(status, isOpen ? ExitStatus.INCONCLUSIVE : ExitStatus.OK);
   }
 
   private @Nullable Findings compareOrNote(
@@ -251,18 +271,21 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
       Bowline bowline,
       GroupOfTopic reader,
       ProgressLine progress,
-      Map<GroupOfTopic, String> notChecked) {
+      Map<GroupOfTopic, NotChecked> notChecked) {
+    Receiver receiver = openReceiver(databases, reader);
     try {
       List<Sender> senders = databases.findSenders(reader.topic());
-      if (!senders.isEmpty()) {
-        return compare(bowline, openReceiver(databases, reader), senders, List.of(), progress);
+      List<SeenSource> sources = readSources(receiver, senders);
+      if (!senders.isEmpty() || hasAny(sources, Comparison.NUMBERS)) {
+        return compare(bowline, receiver, senders, List.of(), sources, progress);
       }
-      notChecked.put(reader, describeLackOfSender(databases, reader));
+      notChecked.put(reader, new NotChecked(describeLackOfSender(databases, reader), sources));
     } catch (RepairRefused | TransportException failure) {
       if (ExitStatus.of(failure) == ExitStatus.UNREACHABLE) {
         throw failure;
       }
-      notChecked.put(reader, String.valueOf(output.hideSecrets(failure.getMessage())));
+      String why = String.valueOf(output.hideSecrets(failure.getMessage()));
+      notChecked.put(reader, new NotChecked(why, readSources(receiver, List.of())));
     }
     return null;
   }
@@ -273,13 +296,23 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     }
   }
 
-  private void printNotChecked(Map<GroupOfTopic, String> reasons, boolean beginsDocument) {
+  private void printNotChecked(Map<GroupOfTopic, NotChecked> reasons, boolean beginsDocument) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
-    reasons.forEach((reader, why) -> {
-      all.add(CommandOutput.fields("topic", reader.topic(), "group", reader.group(), "why", why));
+    reasons.forEach((reader, one) -> {
+      all.add(
+          CommandOutput.fields(
+              "topic",
+              reader.topic(),
+              "group",
+              reader.group(),
+              "why",
+              one.why,
+              "sources",
+              FindingsPrinter.sourcesToJson(one.sources)));
       if (!output.isJson()) {
         output.print(
-            "Not checked: group %s of %s: %s.".formatted(reader.group(), reader.topic(), why));
+            "Not checked: group %s of %s: %s.".formatted(reader.group(), reader.topic(), one.why));
+        one.sources.forEach(source -> output.print(source.describe()));
       }
     });
     printIfJson(
@@ -291,6 +324,7 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
       Receiver receiver,
       List<Sender> chosen,
       List<Sender> others,
+      List<SeenSource> sources,
       ProgressLine progress) {
     Findings findings =
         GroupComparison.compare(
@@ -300,6 +334,8 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
             others,
             newRequest(),
             progress::show);
+    findings.sources.addAll(sources);
+    findings.isSpanIncomplete |= outboxName == null && hasAny(sources, Comparison.NONE_OF_RELAY);
     if (!changeOptions.isDryRun()) {
       closeSettledGaps(receiver, findings);
     }

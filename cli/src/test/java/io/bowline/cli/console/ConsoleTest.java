@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ConsoleTest {
   private static final String MARKUP = "</textarea><img src=x>\"'";
   private static final List<String> SECTIONS =
-      List.of("/", "/dead-letters", "/keys", "/outbox", "/gaps", "/audit");
+      List.of("/", "/dead-letters", "/keys", "/outbox", "/gaps", "/sources", "/audit");
   private static final List<String> ACTIONS =
       List.of(
           "/dead-letters/replay",
@@ -134,6 +134,7 @@ final class ConsoleTest {
               "No retry store",
               "No outbox",
               "No group is checked",
+              "No group is compared",
               "No topics");
       for (int i = 0; i < texts.size(); i++) {
         console.open(SECTIONS.get(i)).says(texts.get(i), "read-only");

@@ -52,6 +52,15 @@ final class OwnCheck implements AutoCloseable {
     }
   }
 
+  /** Waits for runs that do not count as complete, so that the age of the alert's gauge grows. */
+  void awaitLateness() {
+    Patience.until(
+        "twenty intervals of runs have completed no check",
+        () ->
+            shop.receiver.count("bowline_inbox_group where check_due_at > checked_at + 4000") == 1);
+    Patience.until("the gauge shows it", () -> gauge("reconciled.age") > 3);
+  }
+
   private List<String> readCheckTime() {
     return shop.receiver.run("select coalesce(checked_at, 0) from bowline_inbox_group");
   }

@@ -17,6 +17,7 @@ import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -78,7 +79,26 @@ final class OwnCheckLogIT {
   }
 
   /** Starts a member that checks itself often, and returns its first line with this text. */
-  private static String checkUntilLogged(Shop shop, String text, DataSource... senders) {
+  static String checkUntilLogged(Shop shop, String text, DataSource... senders) {
+    JdbcInboxBuilder settings =
+        JdbcInbox.in(shop.receiver.pool, shop.group).reconcileEvery(Duration.ofMillis(1));
+    for (DataSource sender : senders) {
+      settings = settings.reconcileWith(sender);
+    }
+    try (JdbcInbox inbox = settings.open()) {
+      return captureLine(
+          shop,
+          text,
+          awaitLine -> {
+            shop.start(shop.billing(), Shop.invoicing(inbox));
+            awaitLine.run();
+            shop.stopBilling();
+          });
+    }
+  }
+
+  /** Returns the first line with this text that is logged during some work, which awaits it. */
+  static String captureLine(Shop shop, String text, Consumer<Runnable> whileLogging) {
     Logger log = (Logger) LoggerFactory.getLogger("io.bowline");
     ((Logger) LoggerFactory.getLogger(SelfCheckScheduler.class)).setLevel(Level.INFO);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -92,15 +112,9 @@ final class OwnCheckLogIT {
                 .map(ILoggingEvent::getFormattedMessage)
                 .filter(one -> one.contains(shop.group) && one.contains(text))
                 .findFirst();
-    JdbcInboxBuilder settings =
-        JdbcInbox.in(shop.receiver.pool, shop.group).reconcileEvery(Duration.ofMillis(1));
-    for (DataSource sender : senders) {
-      settings = settings.reconcileWith(sender);
-    }
-    try (JdbcInbox inbox = settings.open()) {
-      shop.start(shop.billing(), Shop.invoicing(inbox));
-      Patience.until("it is logged", () -> line.get().isPresent(), () -> logged.list);
-      shop.stopBilling();
+    try {
+      whileLogging.accept(
+          () -> Patience.until("it is logged", () -> line.get().isPresent(), () -> logged.list));
       return line.get().orElseThrow();
     } finally {
       log.detachAppender(logged);

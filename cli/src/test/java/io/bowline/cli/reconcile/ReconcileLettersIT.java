@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The verdicts of messages that have become dead letters. */
 final class ReconcileLettersIT {
   /** Takes the waiting letters from the broker, without a record in any database. */
-  private static void loseLetters(Shop shop, int count) {
+  static void loseLetters(Shop shop, int count) {
     AtomicInteger taken = new AtomicInteger();
     String reader = TopicSpec.replayGroup(shop.group);
     ReliableConsumer thief =

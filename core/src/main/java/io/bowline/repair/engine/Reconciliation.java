@@ -105,10 +105,7 @@ public final class Reconciliation {
    */
   public static Reconciliation begin(
       Connected broker, Receiver receiver, List<Sender> senders, Options options) {
-    RepairConditions.requireGroup(receiver);
-    RepairConditions.requireBroker(
-        broker, receiver.topic(), receiver.group(), receiver.gaps(), senders);
-    RepairConditions.requireAllMessages(broker, receiver.topic(), receiver.group());
+    RepairConditions.requireComparable(broker, receiver, senders);
     return new Reconciliation(
         broker,
         receiver,
@@ -125,6 +122,11 @@ public final class Reconciliation {
   /** Whether more messages wait than a run can remember, so that the others are undecided. */
   public boolean hasUnreadBacklog() {
     return snapshot.waiting.isIncomplete();
+  }
+
+  /** Why dead letters are in doubt, and the cure; empty unless the broker has refused a request. */
+  public Optional<String> findLetterRefusal() {
+    return snapshot.letters.refusal();
   }
 
   /**

@@ -34,6 +34,13 @@ public final class RepairConditions {
 
   private RepairConditions() {}
 
+  /** Refuses what {@link Reconciliation#begin} does. */
+  public static void requireComparable(Connected broker, Receiver receiver, List<Sender> senders) {
+    requireGroup(receiver);
+    requireBroker(broker, receiver.topic(), receiver.group(), receiver.gaps(), senders);
+    requireAllMessages(broker, receiver.topic(), receiver.group());
+  }
+
   /**
    * Refuses a compacted topic, and another broker than that of the group or of a sender.
    *
@@ -114,7 +121,7 @@ public final class RepairConditions {
   }
 
   /** Refuses a group to which the broker gives only some messages, and does not say which. */
-  static void requireAllMessages(Connected broker, String topic, String group) {
+  private static void requireAllMessages(Connected broker, String topic, String group) {
     if (broker.transport().admin() instanceof QueueInspection queues
         && queues.isFilteredByBindings(topic, group)) {
       throw new RepairRefused(

@@ -4,10 +4,14 @@ package io.bowline.repair.engine;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -46,6 +50,7 @@ public final class SelfCheckRun {
   private long firstUnstoredAt;
 
   private long storedEarlier;
+  private boolean hasDoubt;
 
   /** The lost messages of a run. */
   public static final class Losses {
@@ -55,6 +60,8 @@ public final class SelfCheckRun {
     private final List<String> firstIds = new ArrayList<>();
     private final List<String> unknownToSender = new ArrayList<>();
     private final List<String> stillUndecided = new ArrayList<>();
+    private final Map<SeenSource, Boolean> sources = new LinkedHashMap<>();
+    private Optional<String> letterRefusal = Optional.empty();
     private long count;
     private long olderThanGroup;
 
@@ -77,6 +84,16 @@ public final class SelfCheckRun {
     /** How many messages have no inbox row, and were sent before the group began. */
     public long olderThanGroup() {
       return olderThanGroup;
+    }
+
+    /** The group's sources, each with whether it was compared before, and sends uncompared now. */
+    public Map<SeenSource, Boolean> sources() {
+      return Collections.unmodifiableMap(sources);
+    }
+
+    /** As {@link Reconciliation#findLetterRefusal}, if a verdict is in doubt. */
+    public Optional<String> letterRefusal() {
+      return letterRefusal;
     }
 
     public List<String> firstIds() {
@@ -155,10 +172,44 @@ public final class SelfCheckRun {
       long since = checkedUntil.getOrDefault(name, until - SLICE_MILLIS);
       checkedUntil.put(name, judgeSlices(run, sender, since, until, deadline));
     });
-    run.judgeOtherLetters(judged -> losses.add(store.toStoredId(judged.id()), judged.verdict()));
+    run.judgeOtherLetters(judged -> {
+      hasDoubt |= judged.verdict().severity() == MessageVerdict.Severity.DOUBT;
+      losses.add(store.toStoredId(judged.id()), judged.verdict());
+    });
     run.judgeOpenGaps(false).forEach(gap -> gap.closeIfSettled(receiver.gaps()));
-    store.saveRun(
-        before, new SelfCheckStore.State(checkedUntil, unsettled), OptionalLong.of(losses.count));
+    losses.letterRefusal = run.findLetterRefusal().filter(_ -> hasDoubt);
+    return save(
+        before,
+        new SelfCheckStore.State(checkedUntil, unsettled),
+        senders.values(),
+        OptionalLong.of(losses.count));
+  }
+
+  /** Saves a run that could judge no message. Earlier losses stay. */
+  public Losses saveSourcesOnly() {
+    SelfCheckStore.State before = store.readState();
+    return save(before, before, List.of(), countStoredLosses(before));
+  }
+
+  /** Empty if there is none. */
+  public static OptionalLong countStoredLosses(SelfCheckStore.State state) {
+    long lost = state.unsettled().values().stream().filter(SelfCheckRun::lacksEffect).count();
+    return lost > 0 ? OptionalLong.of(lost) : OptionalLong.empty();
+  }
+
+  /** A run with a blind spot that an operator can remove does not count as complete. */
+  private Losses save(
+      SelfCheckStore.State before,
+      SelfCheckStore.State after,
+      Collection<Sender> senders,
+      OptionalLong missing) {
+    Map<String, Long> times = new HashMap<>(after.checkedUntil());
+    SourceHistory history = new SourceHistory(store, times, receiver.effects().queryNowMillis());
+    history
+        .readAndRecord(receiver, senders)
+        .forEach(one -> losses.sources.put(one, history.hasLapsed(one)));
+    boolean isComplete = losses.letterRefusal.isEmpty() && !losses.sources.containsValue(true);
+    store.saveRun(before, new SelfCheckStore.State(times, after.unsettled()), missing, isComplete);
     return losses;
   }
 
@@ -199,6 +250,7 @@ public final class SelfCheckRun {
       throw new CancellationException("The consumer is closed");
     }
     MessageVerdict verdict = verdictOf(judged);
+    hasDoubt |= verdict.severity() == MessageVerdict.Severity.DOUBT;
     if (verdict == MessageVerdict.OLDER_THAN_GROUP) {
       losses.olderThanGroup++;
     }

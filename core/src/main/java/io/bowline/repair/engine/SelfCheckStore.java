@@ -20,7 +20,7 @@ public interface SelfCheckStore {
   /**
    * How far the runs have come.
    *
-   * @param checkedUntil for each sender, by its clock
+   * @param checkedUntil for each sender, by its clock, and the times of {@link SourceHistory}
    * @param unsettled the verdicts that may still change, by {@linkplain #toStoredId stored id}
    */
   record State(Map<String, Long> checkedUntil, Map<String, MessageVerdict> unsettled) {}
@@ -33,8 +33,12 @@ public interface SelfCheckStore {
 
   State readState();
 
-  /** Saves what a run has changed, and that it is complete. */
-  void saveRun(State before, State after, OptionalLong missing);
+  /**
+   * Saves what a run has changed.
+   *
+   * @param isComplete false leaves {@link Status#checkedAt} as it is
+   */
+  void saveRun(State before, State after, OptionalLong missing, boolean isComplete);
 
   /** An id as the store returns it, which may be truncated. */
   String toStoredId(String messageId);

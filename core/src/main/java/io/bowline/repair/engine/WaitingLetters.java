@@ -8,6 +8,7 @@ import io.bowline.repair.engine.MessageJudge.Presence;
 import io.bowline.repair.engine.RecordedLetters.Fate;
 import io.bowline.repair.engine.RecordedLetters.Letter;
 import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.ReplayReport;
 import io.bowline.replay.engine.DeadLetterCriteria;
 import io.bowline.replay.engine.DeadLetterOperation;
 import io.bowline.replay.engine.LetterRecordUpdater;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The letters of a group that wait at the broker. Each of their topics is read once, when it is
@@ -41,6 +43,7 @@ final class WaitingLetters {
   private final boolean mayReceive;
   private final Map<String, Function<Letter, Presence>> presenceByTopic = new HashMap<>();
   private final Map<String, Boolean> hasUnrecordedListenerByTopic = new HashMap<>();
+  private Optional<String> refusal = Optional.empty();
 
   /**
    * @param mayReceive whether it may receive from a queue to see its ids, and return the letters
@@ -56,6 +59,10 @@ final class WaitingLetters {
     return letter.topic().isEmpty()
         ? Presence.PRESENT
         : presenceByTopic.computeIfAbsent(letter.topic(), this::readTopic).apply(letter);
+  }
+
+  Optional<String> refusal() {
+    return refusal;
   }
 
   private Function<Letter, Presence> readTopic(String topic) {
@@ -83,8 +90,17 @@ final class WaitingLetters {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
-      return letter -> Presence.UNKNOWN; // the topic is deleted, or this account may not read it
+      noteRefusal(topic, failure.getMessage());
+      return letter -> Presence.UNKNOWN;
     }
+  }
+
+  private void noteRefusal(String topic, @Nullable String cause) {
+    refusal =
+        Optional.of(
+            ("Its dead letters cannot be read, so their loss goes unnoticed. Check that topic %s"
+                    + " exists, and grant READ on it, and DESCRIBE on group %s. %s")
+                .formatted(topic, TopicSpec.replayGroup(receiver.group()), cause));
   }
 
   private long countOpenLetters(String topic) {
@@ -139,6 +155,9 @@ final class WaitingLetters {
                 letter.formerId().ifPresent(ids::add);
               }
             });
+    if (summary.end() == ReplayReport.End.TROUBLE) {
+      noteRefusal(topic, summary.trouble());
+    }
     Presence ifUnseen =
         summary.complete() && !ids.hasOverflowed() ? Presence.ABSENT : Presence.UNKNOWN;
     return letter ->
@@ -165,6 +184,12 @@ final class WaitingLetters {
     } catch (TransportException failure) {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
+      }
+      if (refusal.isEmpty()) {
+        refusal =
+            Optional.of(
+                "A dead letter is gone from topic %s, and it is not known whether a listener has handled it. Grant DESCRIBE on all groups. %s"
+                    .formatted(topic, failure.getMessage()));
       }
       return true;
     }

@@ -5,15 +5,18 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
 import io.bowline.engine.store.UnreadableTable;
+import io.bowline.repair.engine.SeenSource;
 import io.bowline.repair.engine.SelfCheckRun;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 
 /** Logs what the reconciliation of one consumer finds, each state once. Confined to one thread. */
 final class SelfCheckLog {
-  /** The most different reasons that are logged. */
+  /** The most different reasons, and the most sources, that are logged. */
   private static final int MAX_REASONS = 100;
 
   private final Logger log;
@@ -21,6 +24,7 @@ final class SelfCheckLog {
   private final String group;
   private final int senderDatabases;
   private final Set<String> loggedStates = new HashSet<>();
+  private final Map<String, SeenSource.Comparison> comparisons = new HashMap<>();
   private String lastFailure = "see the log of the other replicas";
   private long lateHours = -1;
 
@@ -35,10 +39,11 @@ final class SelfCheckLog {
     return loggedStates.size() < MAX_REASONS && loggedStates.add(state);
   }
 
-  void logResult(Set<String> senders, SelfCheckRun.Losses losses) {
-    lateHours = -1;
-    if (!senders.isEmpty() && isNew(senders.toString())) {
-      log.info("Group {} of {} is reconciled with {}", group, topic, String.join(", ", senders));
+  void logResult(SelfCheckRun.Losses losses) {
+    losses.sources().forEach(this::logSource);
+    losses.letterRefusal().ifPresent(this::logBlindSpot);
+    if (losses.letterRefusal().isEmpty() && !losses.sources().containsValue(true)) {
+      lateHours = -1;
     }
     if (losses.count() > 0) {
       log.warn(
@@ -78,6 +83,23 @@ final class SelfCheckLog {
     }
   }
 
+  private void logSource(SeenSource source, boolean hasLapsed) {
+    if (hasLapsed) {
+      comparisons.replace(source.name(), source.comparison());
+      logBlindSpot(source.describe() + " It was compared before.");
+    } else if ((comparisons.size() < MAX_REASONS || comparisons.containsKey(source.name()))
+        && comparisons.put(source.name(), source.comparison()) != source.comparison()) {
+      log.info("Group {} of {}: {}", group, topic, source.describe());
+    }
+  }
+
+  private void logBlindSpot(String reason) {
+    lastFailure = reason;
+    if (isNew(reason)) {
+      log.warn("Group {} of {} is not reconciled. {}", group, topic, reason);
+    }
+  }
+
   private String command() {
     StringBuilder command =
         new StringBuilder("bowline reconcile $BROKER $STORE " + topic + " " + group);
@@ -89,7 +111,7 @@ final class SelfCheckLog {
 
   void logNotChecked(String reason) {
     if (isNew(reason)) {
-      log.info("Group {} of {} is not reconciled. {}", group, topic, reason);
+      log.info("Group {} of {} is not compared by ids. {}", group, topic, reason);
     }
   }
 

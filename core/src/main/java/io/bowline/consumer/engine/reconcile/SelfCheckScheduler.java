@@ -10,6 +10,7 @@ import io.bowline.engine.Threads;
 import io.bowline.gap.GapStore;
 import io.bowline.repair.engine.LogPositions;
 import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.RecordedLetters.Fate;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.SelfCheckRun;
@@ -18,11 +19,12 @@ import io.bowline.repair.engine.SelfCheckStore;
 import io.bowline.repair.engine.Sender;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -191,34 +193,33 @@ public final class SelfCheckScheduler {
   }
 
   private void runCheck(boolean hadLosses) {
+    GapStore gaps = settings.arrival().gaps().store();
+    if (gaps == null) {
+      findings.logNotChecked("It has no gap store, since its group reads two brokers");
+      SelfCheckStore.State state = store.readState();
+      store.saveRun(state, state, SelfCheckRun.countStoredLosses(state), true);
+      return;
+    }
+    RetryStoreSettings retries = settings.diversion().retryStore();
+    Receiver receiver =
+        source.openReceiver(
+            settings.topic(), settings.group(), gaps, retries == null ? null : retries.store());
+    SelfCheckRun run =
+        new SelfCheckRun(
+            broker, receiver, store, settings.arrival().groupStart() == null, this::isClosed);
+    SelfCheckRun.Losses losses;
     try {
-      GapStore gaps = settings.arrival().gaps().store();
-      if (gaps == null) {
-        throw new RepairRefused("It has no gap store, since its group reads two brokers");
-      }
-      Map<String, Sender> senders = findSendersOnThisBroker(hadLosses);
-      RetryStoreSettings retries = settings.diversion().retryStore();
-      Receiver receiver =
-          source.openReceiver(
-              settings.topic(), settings.group(), gaps, retries == null ? null : retries.store());
-      SelfCheckRun.Losses losses =
-          new SelfCheckRun(
-                  broker, receiver, store, settings.arrival().groupStart() == null, this::isClosed)
-              .judgeAndSave(senders, pause, positions);
-      yieldsNextRun = !losses.stillUndecided().isEmpty();
-      findings.logResult(senders.keySet(), losses);
+      losses = run.judgeAndSave(findSendersOnThisBroker(receiver, hadLosses), pause, positions);
     } catch (RepairRefused refused) {
       findings.logNotChecked(String.valueOf(refused.getMessage()));
-      SelfCheckStore.State state = store.readState();
-      long stillLost =
-          state.unsettled().values().stream().filter(SelfCheckRun::lacksEffect).count();
-      store.saveRun(
-          state, state, stillLost > 0 ? OptionalLong.of(stillLost) : OptionalLong.empty());
+      losses = run.saveSourcesOnly();
     }
+    yieldsNextRun = !losses.stillUndecided().isEmpty();
+    findings.logResult(losses);
   }
 
-  /** Losses are followed up even if their outbox has purged all that it had kept. */
-  private Map<String, Sender> findSendersOnThisBroker(boolean hadLosses) {
+  /** Losses and recorded dead letters are followed up without a sender too. */
+  private Map<String, Sender> findSendersOnThisBroker(Receiver receiver, boolean hadLosses) {
     Map<String, Sender> senders = new LinkedHashMap<>();
     RepairRefused refusal =
         new RepairRefused(
@@ -234,10 +235,16 @@ public final class SelfCheckScheduler {
         refusal = refused;
       }
     }
-    if (senders.isEmpty() && !hadLosses) {
+    if (senders.isEmpty() && !hadLosses && !hasOpenLetters(receiver)) {
       throw refusal;
     }
     return senders;
+  }
+
+  private static boolean hasOpenLetters(Receiver receiver) {
+    Set<Fate> fates = EnumSet.noneOf(Fate.class);
+    receiver.letters().forEachPage(page -> page.forEach(letter -> fates.add(letter.fate())));
+    return fates.contains(Fate.OPEN);
   }
 
   private void publish(SelfCheckStore.Status status) {

@@ -68,7 +68,7 @@ final class ReleasedInboxRecordsIT {
         Map.of(new Gap.Chain(TOPIC, GROUP, "shop", 7, 3), NumberRangeSet.between(5, 17)));
     ledger.discardLetters(TOPIC, List.of("discarded"));
     new JdbcSelfCheckStore(database, TOPIC, GROUP)
-        .saveRun(new SelfCheckStore.State(Map.of(), Map.of()), CHECKED, OptionalLong.of(1));
+        .saveRun(new SelfCheckStore.State(Map.of(), Map.of()), CHECKED, OptionalLong.of(1), true);
     new MessageDismissals(database, TOPIC, GROUP).dismissMessages(List.of("dismissed"));
   }
 

@@ -86,7 +86,7 @@ public final class JdbcSelfCheckStore implements SelfCheckStore {
   }
 
   @Override
-  public void saveRun(State before, State after, OptionalLong missing) {
+  public void saveRun(State before, State after, OptionalLong missing, boolean isComplete) {
     Set<String> settled = new HashSet<>(before.unsettled().keySet());
     settled.removeAll(after.unsettled().keySet());
     Map<String, MessageVerdict> changed = new HashMap<>(after.unsettled());
@@ -97,7 +97,7 @@ public final class JdbcSelfCheckStore implements SelfCheckStore {
           // The lock of this row orders two runs that overlap.
           t.update(
               "update bowline_inbox_group set checked_at = %s, missing = nullif(?, -1) where reader_key = ?"
-                  .formatted(t.dialect().nowMillisSql()),
+                  .formatted(isComplete ? t.dialect().nowMillisSql() : "checked_at"),
               missing.orElse(-1),
               readerKey);
           new UnsettledMessageRows(t, topic, inboxName).replace(settled, changed);

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import io.bowline.cli.repair.GroupCopies;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.jdbc.engine.repair.JdbcRepair.GroupOfTopic;
+import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.RepairConditions;
+import io.bowline.repair.engine.RepairRefused;
+import io.bowline.repair.engine.SeenSource;
+import io.bowline.repair.engine.Sender;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
+
+/** The console page that says how the sources of each group are compared. Thread-safe. */
+record SourcePage(LazyBrokerConnection broker, ConsoleStores stores) {
+  /** A source that is not compared takes a pass over the inbox. */
+  private static final Duration CACHE_TIME = Duration.ofMinutes(1);
+
+  PageView view(PageContext page) {
+    List<Map<String, Object>> groups =
+        page.queryWithCache(broker.queryCache, "sources", CACHE_TIME, this::readGroups)
+            .orElse(List.of());
+    return new PageView("sources", "Sources", PageView.model("groups", groups));
+  }
+
+  private List<DataSource> databases() {
+    return stores.all().stream()
+        .filter(ConsoleStores.CachedStore::isSql)
+        .map(one -> one.store().database())
+        .toList();
+  }
+
+  private List<Map<String, Object>> readGroups() {
+    return databases().stream()
+        .flatMap(one -> JdbcRepair.findGroups(one).stream().map(group -> readGroup(one, group)))
+        .toList();
+  }
+
+  private Map<String, Object> readGroup(DataSource database, GroupOfTopic group) {
+    Receiver receiver = JdbcRepair.openReceiver(database, group.topic(), group.group());
+    List<Sender> senders =
+        databases().stream()
+            .flatMap(one -> JdbcRepair.findSenders(one, group.topic()).stream())
+            .toList();
+    String refusal = null;
+    try {
+      RepairConditions.requireComparable(
+          GroupCopies.connectionOf(broker.getOrConnect()), receiver, senders);
+    } catch (RepairRefused refused) {
+      refusal = refused.getMessage();
+      senders = List.of();
+    }
+    List<Map<String, Object>> sources =
+        SeenSource.readAll(receiver, senders, 0, Map.of()).stream().map(SourcePage::row).toList();
+    return new ConsoleTopicGroup(group.topic(), group.group())
+        .toModel("refusal", refusal, "sources", sources);
+  }
+
+  private static Map<String, Object> row(SeenSource source) {
+    return PageView.model("text", source.describe(), source.comparison().name(), true);
+  }
+}
