@@ -76,19 +76,22 @@ public final class BeanIncident {
 
   private final String brokerAddress;
   private final Bowline bowline;
-  private final DataSource database;
+  private final DataSource tradeDatabase;
+  private final DataSource beanDatabase;
   private final JdbcOutbox outbox;
   private final Map<Integer, Integer> lastOrderNumberByUser = new HashMap<>();
   private final AtomicInteger deductedCount = new AtomicInteger();
   private int orderCount;
   private volatile boolean mailServerIsDown = true;
 
-  private BeanIncident(String brokerAddress, Bowline bowline, DataSource database) {
+  private BeanIncident(
+      String brokerAddress, Bowline bowline, DataSource tradeDatabase, DataSource beanDatabase) {
     this.brokerAddress = brokerAddress;
     this.bowline = bowline;
-    this.database = database;
+    this.tradeDatabase = tradeDatabase;
+    this.beanDatabase = beanDatabase;
     this.outbox =
-        JdbcOutbox.in(database, "trades")
+        JdbcOutbox.in(tradeDatabase, "trades")
             .keySequences(SOURCE)
             .keepSent(Duration.ofHours(1))
             .scheduling();
@@ -101,23 +104,29 @@ public final class BeanIncident {
           "./demo console takes no arguments; for your own broker run ./bowline console ADDRESS");
       System.exit(2);
     }
-    System.out.println("Starting Kafka, a database and five services …");
+    System.out.println("Starting Kafka, two databases and five services …");
     String address = LocalKafka.startNew().address();
     int status;
-    try (BeanDatabase place = BeanDatabase.openOrStart(null);
-        HikariDataSource database = BeanDatabase.newPool(place.url(), 16);
+    try (BeanDatabase trades = BeanDatabase.openOrStart(null);
+        BeanDatabase beans = BeanDatabase.openOrStart(null);
+        HikariDataSource tradeDatabase = BeanDatabase.newPool(trades.url(), 12);
+        HikariDataSource beanDatabase = BeanDatabase.newPool(beans.url(), 12);
         Bowline bowline = Patience.connect(address)) {
-      JdbcSchema.of(database).create();
-      BeanIncident incident = new BeanIncident(address, bowline, database);
-      incident.causeIncident(place.url());
-      status = incident.placeOrdersUntilConsoleExits(startConsole(address, place.url()));
+      JdbcSchema.of(tradeDatabase).create();
+      JdbcSchema.of(beanDatabase).create();
+      BeanIncident incident = new BeanIncident(address, bowline, tradeDatabase, beanDatabase);
+      incident.causeIncident(trades.url(), beans.url());
+      status =
+          incident.placeOrdersUntilConsoleExits(startConsole(address, trades.url(), beans.url()));
     }
     System.exit(status);
   }
 
-  private static Process startConsole(String address, String store) throws Exception {
+  private static Process startConsole(String address, String tradeStore, String beanStore)
+      throws Exception {
     ProcessBuilder how = OwnJvm.prepareBowline("console", address, "--allow-changes");
-    how.command().addAll(List.of("--store", store, "--key-sequences", SOURCE, "--every", "2s"));
+    how.command().addAll(List.of("--store", tradeStore, "--store", beanStore));
+    how.command().addAll(List.of("--key-sequences", SOURCE, "--every", "2s"));
     how.command().add("--timeout=" + Patience.connect().toSeconds() + "s");
     Process console = how.inheritIO().start();
     Runtime.getRuntime().addShutdownHook(new Thread(console::destroy));
@@ -128,7 +137,7 @@ public final class BeanIncident {
    * Starts the services and causes the problems that the console shows. The relay and the consumers
    * are closed with the connection.
    */
-  private void causeIncident(String storeAddress) throws Exception {
+  private void causeIncident(String tradeStore, String beanStore) throws Exception {
     TopicSpec spec =
         TopicSpec.of(TOPIC)
             .lanes(LANES)
@@ -154,7 +163,7 @@ public final class BeanIncident {
         .deadLetters(DEAD_LETTER_TOPIC)
         .start(this::sendMail);
 
-    StoredKeys keys = JdbcRetryStore.in(database).keys(TOPIC, BeanService.GROUP);
+    StoredKeys keys = JdbcRetryStore.in(beanDatabase).keys(TOPIC, BeanService.GROUP);
     Patience.until("a key is parked", () -> !keys.parked(1).isEmpty(), beans::health);
     Patience.until("a gap is found", () -> !beans.gaps().isEmpty(), beans::health);
     Patience.until("loyalty finds it too", () -> !loyalty.gaps().isEmpty(), loyalty::health);
@@ -171,10 +180,11 @@ public final class BeanIncident {
         or for its number order-4711, or its header trace-4bf92f35.
         Before you resend the gap, see in another terminal which orders loyalty lacks:
           STORE='%s'
-          ./bowline reconcile %s "$STORE" %s %s --outbox trades --until now
+          OUTBOX_STORE='%s'
+          ./bowline reconcile %s "$STORE" %s %s --outbox-store "$OUTBOX_STORE" --until now
         Ctrl-C ends everything.\
         """
-            .formatted(storeAddress, brokerAddress, TOPIC, LOYALTY_GROUP));
+            .formatted(beanStore, tradeStore, brokerAddress, TOPIC, LOYALTY_GROUP));
   }
 
   /**
@@ -185,7 +195,7 @@ public final class BeanIncident {
     Message order =
         nextOrder(12, "order-4711", CUSTOMER_TO_SEARCH_FOR).header(TRACE_HEADER, "trace-4bf92f35");
     appendToOutbox(List.of(order));
-    JdbcOutbox refunds = JdbcOutbox.in(database, "refunds").keySequences(SOURCE);
+    JdbcOutbox refunds = JdbcOutbox.in(tradeDatabase, "refunds").keySequences(SOURCE);
     refunds.inTransaction(connection -> refunds.append(connection, order.type("order.refunded")));
     outbox.inTransaction(connection ->
         outbox.schedule(
@@ -261,12 +271,12 @@ public final class BeanIncident {
         .consumer(TOPIC, BeanService.GROUP)
         .concurrency(4)
         .retry(Retry.attempts(20).backoff(Duration.ofMinutes(10), Duration.ofHours(1)))
-        .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
-        .gapStore(JdbcGapStore.in(database))
+        .retryStore(JdbcRetryStore.in(beanDatabase), Duration.ofSeconds(5))
+        .gapStore(JdbcGapStore.in(beanDatabase))
         .deadLetters(DEAD_LETTER_TOPIC)
         .parkKey()
         .start(
-            JdbcInbox.in(database, BeanService.GROUP)
+            JdbcInbox.in(beanDatabase, BeanService.GROUP)
                 .open()
                 .handler((order, connection) -> deductBeans(order)));
   }
@@ -275,8 +285,8 @@ public final class BeanIncident {
   private ReliableConsumer startLoyaltyService() {
     return bowline
         .consumer(TOPIC, LOYALTY_GROUP)
-        .gapStore(JdbcGapStore.in(database))
-        .start(JdbcInbox.in(database, LOYALTY_GROUP).open().handler((order, connection) -> {}));
+        .gapStore(JdbcGapStore.in(beanDatabase))
+        .start(JdbcInbox.in(beanDatabase, LOYALTY_GROUP).open().handler((order, connection) -> {}));
   }
 
   private void deductBeans(Received message) {

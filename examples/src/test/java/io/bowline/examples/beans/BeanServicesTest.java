@@ -18,19 +18,22 @@ import org.junit.jupiter.api.Test;
 final class BeanServicesTest {
   private final TopicSpec topic =
       TopicSpec.of("beans.deduct").groups(GROUP).deadLetters("beans.dead");
-  private final JdbcDataSource database = new JdbcDataSource();
+  private final JdbcDataSource tradeDatabase = newDatabase();
+  private final JdbcDataSource beanDatabase = newDatabase();
 
-  BeanServicesTest() {
+  private static JdbcDataSource newDatabase() {
+    JdbcDataSource database = new JdbcDataSource();
     database.setURL("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+    return database;
   }
 
   @Test
   void aTradeIsDeductedAndADuplicateIsSkipped() throws Exception {
-    try (BeanService beans = new BeanService(database);
+    try (BeanService beans = new BeanService(beanDatabase);
         Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID())) {
       bowline.admin().ensure(topic);
       beans.openAccount("anna", 1_000);
-      TradeService trades = new TradeService(database);
+      TradeService trades = new TradeService(tradeDatabase);
       trades.start(bowline);
       LongSupplier waiting = () -> bowline.admin().backlog(topic.topic(), GROUP).messages();
 
@@ -48,7 +51,7 @@ final class BeanServicesTest {
   @Test
   void aSecondStartKeepsTheAccount() throws Exception {
     for (int initialBeans : List.of(700, 1_000)) {
-      try (BeanService beans = new BeanService(database)) {
+      try (BeanService beans = new BeanService(beanDatabase)) {
         beans.openAccount("anna", initialBeans);
 
         assertEquals(700, beans.readBalance("anna"));
