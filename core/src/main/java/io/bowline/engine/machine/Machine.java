@@ -25,7 +25,7 @@ public interface Machine {
   /** The system's clock, threads and random numbers. */
   Machine REAL = new RealMachine();
 
-  /** A steady clock that starts at the time of day. */
+  /** Creates a steady clock that starts at the time of day. Keep it to measure a duration. */
   SteadyClock clock();
 
   /** A thread-safe source of random numbers. */

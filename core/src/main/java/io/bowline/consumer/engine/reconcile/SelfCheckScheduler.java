@@ -7,6 +7,7 @@ import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Durations;
 import io.bowline.engine.StartAnswers;
 import io.bowline.engine.Threads;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.GapStore;
 import io.bowline.repair.engine.LogPositions;
 import io.bowline.repair.engine.Receiver;
@@ -64,6 +65,7 @@ public final class SelfCheckScheduler {
   private static int longSteps;
 
   private final Connected broker;
+  private final SteadyClock clock;
   private final ConsumerSettings settings;
   private final SelfCheckSource source;
   private final SelfCheckStore store;
@@ -88,6 +90,7 @@ public final class SelfCheckScheduler {
   private SelfCheckScheduler(
       Connected broker, ConsumerSettings settings, SelfCheckSource source, ConsumerMeters meters) {
     this.broker = broker;
+    this.clock = broker.machine().clock();
     this.settings = settings;
     this.source = source;
     this.store = source.openCheckStore(settings.topic());
@@ -251,7 +254,7 @@ public final class SelfCheckScheduler {
     Duration age =
         Duration.ofMillis(status.checkedAt() == 0 ? 0 : status.now() - status.checkedAt());
     boolean isLate = age.compareTo(interval.multipliedBy(INTERVALS_UNTIL_LATE)) > 0;
-    checkedAtNanos = broker.machine().clock().nanos() - age.toNanos();
+    checkedAtNanos = clock.nanos() - age.toNanos();
     missing = status.missing().isPresent() ? status.missing().getAsLong() : Double.NaN;
     missingEarlier = status.earlier();
     // After a long stop, the first run is still to come.
@@ -282,7 +285,7 @@ public final class SelfCheckScheduler {
         "bowline.consumer.reconciled.age",
         "seconds",
         "How long ago the group's own reconciliation last completed",
-        () -> (broker.machine().clock().nanos() - checkedAtNanos) / 1e9);
+        () -> (clock.nanos() - checkedAtNanos) / 1e9);
   }
 
   private synchronized boolean isClosed() {

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.startup;
 
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -35,6 +36,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   private final Connected broker;
+  private final SteadyClock clock;
   private final String topic;
   private final String group;
   private final Duration declaredWindow;
@@ -51,6 +53,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
    */
   RetainedMessageProbe(Connected broker, String topic, String group, Duration declaredWindow) {
     this.broker = broker;
+    this.clock = broker.machine().clock();
     this.topic = topic;
     this.group = group;
     this.declaredWindow = capAndAdd(declaredWindow, MARGIN);
@@ -184,11 +187,11 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
   }
 
   private Answer answerFor(Duration lifetime, Duration time) {
-    return new Answer(time, broker.machine().clock().nanos() + lifetime.toNanos());
+    return new Answer(time, clock.nanos() + lifetime.toNanos());
   }
 
   private boolean isValid(@Nullable Answer answer) {
-    return answer != null && broker.machine().clock().nanos() - answer.validUntilNanos < 0;
+    return answer != null && clock.nanos() - answer.validUntilNanos < 0;
   }
 
   private static Duration longer(Duration one, Duration other) {

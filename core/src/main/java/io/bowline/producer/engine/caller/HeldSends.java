@@ -4,6 +4,7 @@ package io.bowline.producer.engine.caller;
 import io.bowline.engine.Durations;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.UnitOfWork;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
@@ -124,13 +125,13 @@ public final class HeldSends implements UnitOfWork.HeldWork {
     if (waiting.isEmpty()) {
       return;
     }
-    long endNanos =
-        Machine.REAL.clock().nanos() + Durations.min(timeLeft.orElse(MAX_WAIT), MAX_WAIT).toNanos();
+    Duration limit = Durations.min(timeLeft.orElse(MAX_WAIT), MAX_WAIT);
+    SteadyClock elapsed = Machine.REAL.clock();
     while (!waiting.isEmpty()) {
       CommitSender sender = waiting.getFirst().sender();
       List<HeldMessage> run =
           waiting.stream().takeWhile(one -> one.sender().equals(sender)).toList();
-      Duration left = Duration.ofNanos(endNanos - Machine.REAL.clock().nanos());
+      Duration left = limit.minusNanos(elapsed.nanos());
       if (!left.isPositive()) {
         String reason = "A message was not sent, since its transaction has no time left";
         throw new SendException(Outcome.REJECTED, run.getFirst().id(), 0, reason, null);
