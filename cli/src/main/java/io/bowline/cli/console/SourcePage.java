@@ -53,8 +53,11 @@ record SourcePage(LazyBrokerConnection broker, ConsoleStores stores) {
       refusal = refused.getMessage();
       senders = List.of();
     }
+    long since = receiver.effects().queryNowMillis() - SeenSource.LOOK_BACK_MILLIS;
     List<Map<String, Object>> sources =
-        SeenSource.readAll(receiver, senders, 0, Map.of()).stream().map(SourcePage::row).toList();
+        SeenSource.readAll(receiver, senders, since, Map.of()).stream()
+            .map(SourcePage::row)
+            .toList();
     return new ConsoleTopicGroup(group.topic(), group.group())
         .toModel("refusal", refusal, "sources", sources);
   }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.reconcile;
 
-import static io.bowline.cli.terminal.CommandOutput.quoteForShell;
-
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.engine.ShellWords;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +64,7 @@ final class CommandSuggestions {
     List<String> words = new ArrayList<>(List.of("bowline gap dismiss", storeAndNames()));
     words.addAll(options(OPTIONS_OF_STORE::contains));
     gapIds.forEach(id -> words.add("--id " + id));
-    words.add("--reason " + quoteForShell(reason));
+    words.add("--reason " + ShellWords.quote(reason));
     return String.join(" ", words);
   }
 
@@ -78,8 +77,8 @@ final class CommandSuggestions {
     return String.join(
         " ",
         address(argument(1), "STORE"),
-        quoteForShell(findings.topic),
-        quoteForShell(findings.group));
+        ShellWords.quote(findings.topic),
+        ShellWords.quote(findings.group));
   }
 
   private String argument(int index) {
@@ -87,7 +86,9 @@ final class CommandSuggestions {
   }
 
   private String address(String address, String variable) {
-    return address.equals(hideSecrets(address)) ? quoteForShell(address) : "\"$" + variable + "\"";
+    return address.equals(hideSecrets(address))
+        ? ShellWords.quote(address)
+        : "\"$" + variable + "\"";
   }
 
   private List<String> options(Predicate<String> isWanted) {
@@ -109,8 +110,8 @@ final class CommandSuggestions {
       // A typed time may lack its zone, or be counted from now.
       case "--since" -> findings.request.since().orElseThrow().toString();
       case "--until" -> findings.request.until().orElseThrow().toString();
-      case "--property" -> quoteForShell(hideSecrets(value));
-      default -> quoteForShell(value);
+      case "--property" -> ShellWords.quote(hideSecrets(value));
+      default -> ShellWords.quote(value);
     };
   }
 

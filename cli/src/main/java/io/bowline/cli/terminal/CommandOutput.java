@@ -211,11 +211,6 @@ public final class CommandOutput {
     return fields;
   }
 
-  /** Quotes a word of a suggested command for a POSIX shell, if it needs that. */
-  public static String quoteForShell(String word) {
-    return word.matches("[\\w.:/+,=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
-  }
-
   /** Escapes text of other programs, so that it cannot control the terminal. */
   public static String escapeControls(String text) {
     return BidiControls.escape(LogSafeText.escape(text));

@@ -3,7 +3,6 @@ package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.ExitStatus;
@@ -15,6 +14,7 @@ import io.bowline.cli.text.TypedTime;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.ShellWords;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
 import io.bowline.transport.TagFilter;
@@ -281,13 +281,13 @@ public final class TailCommand extends Subcommand.BrokerCommand {
           case "kafka" ->
               "Kafka deletes it after offsets.retention.minutes, or at once with"
                   + " kafka-consumer-groups.sh --delete --group "
-                  + CommandOutput.quoteForShell(tailGroup);
+                  + ShellWords.quote(tailGroup);
           case "rabbitmq" ->
               group == null
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
           case "rocketmq" ->
-              "Delete it with mqadmin deleteSubGroup -g " + CommandOutput.quoteForShell(tailGroup);
+              "Delete it with mqadmin deleteSubGroup -g " + ShellWords.quote(tailGroup);
           default -> "No other program uses it";
         };
     return "Group %s of topic %s remains. %s".formatted(tailGroup, topic, removal);

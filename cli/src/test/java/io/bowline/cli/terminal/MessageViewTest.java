@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.ShellWords;
 import io.bowline.message.Received;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -32,8 +33,8 @@ final class MessageViewTest {
 
   @Test
   void aWordOfASuggestedCommandIsQuoted() {
-    assertEquals("bowline-tail-1", CommandOutput.quoteForShell("bowline-tail-1"));
-    assertEquals("'a; $x'\\''s'", CommandOutput.quoteForShell("a; $x's"));
+    assertEquals("bowline-tail-1", ShellWords.quote("bowline-tail-1"));
+    assertEquals("'a; $x'\\''s'", ShellWords.quote("a; $x's"));
   }
 
   @Test

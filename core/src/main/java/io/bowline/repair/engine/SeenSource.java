@@ -31,8 +31,8 @@ public record SeenSource(
   /** Watermarks have stopped if a message is so much later: three repetitions, 15 min. */
   static final long MAX_WATERMARK_LAG_MILLIS = Duration.ofMinutes(15).toMillis();
 
-  /** Messages without a source are looked for in this time at least: 1 h. */
-  private static final long MIN_LOOK_BACK_MILLIS = Duration.ofHours(1).toMillis();
+  /** How much of a busy inbox is read, unless the user has asked for more: 1 h. */
+  public static final long LOOK_BACK_MILLIS = Duration.ofHours(1).toMillis();
 
   /** How many of a source's newest chains may show its outbox. */
   private static final int CHAINS_TRIED = 20;
@@ -88,7 +88,7 @@ public record SeenSource(
     }
     List<SeenSource> sources = new ArrayList<>();
     Map<String, Long> sends = new HashMap<>();
-    long from = receiver.effects().queryNowMillis() - MIN_LOOK_BACK_MILLIS;
+    long from = receiver.effects().queryNowMillis() - LOOK_BACK_MILLIS;
     for (var source : chains.entrySet()) {
       String name = source.getKey();
       long watermarkAt = watermarks.getOrDefault(name, 0L);

@@ -50,7 +50,8 @@ final class SourceHistory {
         sends.put(key.substring(SENT.length()), at);
       }
     });
-    long since = Math.max(now - ACTIVE_MILLIS, times.getOrDefault(READ_UNTIL, 0L) - OVERLAP_MILLIS);
+    long readUntil = times.getOrDefault(READ_UNTIL, now - SeenSource.LOOK_BACK_MILLIS);
+    long since = Math.max(now - ACTIVE_MILLIS, readUntil - OVERLAP_MILLIS);
     List<SeenSource> sources = SeenSource.readAll(receiver, senders, since, sends);
     times.put(READ_UNTIL, now);
     for (SeenSource source : sources) {
