@@ -66,30 +66,42 @@ final class LossBetweenTeamsIT {
   void theLastAMiddleAndAFirstMessageAndAWholeLaneAreReportedAfterARestart(Broker broker)
       throws Exception {
     try (TwoTeams teams = new TwoTeams(broker)) {
-      startComparing(teams);
-
-      OutboxRelay relay = teams.startRelay();
-      ReliableConsumer member = teams.startMember(teams.group);
-      teams.awaitHandled(teams.send("order", 0, 1));
-      member.close();
-      teams.send("lost", 0, 1, 2, 3, 3);
-      teams.lose(teams.topic, teams.group, 5);
-      teams.send("order", 1, 2);
-      relay.close();
-      teams.lose(nameFor(teams.topic), nameFor(teams.group), 1);
-
-      teams.startRelay();
-      member = teams.startMember(teams.group);
-
-      List<String> lost = List.of("0:2-2 GAP", "1:2-2 GAP", "2:1-1 GAP", "3:1-2 GAP");
-      Patience.until(
-          "each loss is reported",
-          () -> teams.gaps(teams.group).equals(lost),
-          () -> teams.gaps(teams.group));
-      member.close();
-      ReliableConsumer restarted = teams.startMember(teams.group);
-      Patience.until("a restarted member shows the gaps", () -> restarted.gaps().size() == 4);
+      loseReportAndRepair(teams);
     }
+  }
+
+  private static void loseReportAndRepair(TwoTeams teams) throws Exception {
+    startComparing(teams);
+
+    OutboxRelay relay = teams.startRelay();
+    ReliableConsumer member = teams.startMember(teams.group);
+    teams.awaitHandled(teams.send("order", 0, 1));
+    member.close();
+    List<String> orders = teams.send("lost", 0, 1, 2, 3, 3);
+    teams.lose(teams.topic, teams.group, 5);
+    teams.send("order", 1, 2);
+    relay.close();
+    teams.lose(nameFor(teams.topic), nameFor(teams.group), 1);
+
+    teams.startRelay();
+    member = teams.startMember(teams.group);
+
+    List<String> lost = List.of("0:2-2 GAP", "1:2-2 GAP", "2:1-1 GAP", "3:1-2 GAP");
+    Patience.until(
+        "each loss is reported",
+        () -> teams.gaps(teams.group).equals(lost),
+        () -> teams.gaps(teams.group));
+    member.close();
+    ReliableConsumer restarted = teams.startMember(teams.group);
+    Patience.until("a restarted member shows the gaps", () -> restarted.gaps().size() == 4);
+
+    Shell.Result repair = teams.runAsShop(teams.readRepairCommand());
+    assertEquals(0, repair.status(), repair::toString);
+    teams.awaitHandled(orders);
+    Patience.until(
+        "the gaps are closed",
+        () -> restarted.gaps().isEmpty() && teams.gaps(teams.group).isEmpty(),
+        () -> restarted.gaps());
   }
 
   @Tag("long")
@@ -98,14 +110,7 @@ final class LossBetweenTeamsIT {
   void theRightsOfTheManualSuffice(Broker broker) throws Exception {
     try (LoggedWarnings warnings = new LoggedWarnings();
         TwoTeams teams = TwoTeams.withManualRights(broker)) {
-      startComparing(teams);
-      OutboxRelay relay = teams.startRelay();
-      teams.send("lost", 0);
-      teams.lose(teams.topic, teams.group, 1);
-      relay.close();
-      teams.startMember(teams.group);
-
-      teams.awaitGaps("0:1-1 GAP");
+      loseReportAndRepair(teams);
       assertEquals(List.of(), warnings.containing("bowline-watermarks"));
     }
   }
