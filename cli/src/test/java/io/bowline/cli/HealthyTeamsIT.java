@@ -61,7 +61,7 @@ final class HealthyTeamsIT {
   @EnumSource
   void aHealthyBusyPairRaisesNothing(Broker broker) {
     LastRelease.assumeBuilt();
-    long first = Seed.value() + (long) broker.ordinal() * RUNS_PER_BROKER;
+    long first = Seed.value() + broker.name().hashCode();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       List<Executable> runs =
           LongStream.range(first, first + RUNS_PER_BROKER)
