@@ -70,7 +70,7 @@ final class ChainSequenceTracker {
     /** There are new missing numbers. */
     void onSuspectedGapAdded(ChainSequenceTracker chain);
 
-    /** Missing numbers that were not reported have arrived. */
+    /** Missing numbers that were not reported have arrived, or ranges were joined. */
     void onSuspectedGapClosed(ChainSequenceTracker chain);
   }
 
@@ -324,14 +324,23 @@ final class ChainSequenceTracker {
     };
   }
 
-  /** Reports confirmed numbers that are overdue; returns whether unreported ones remain. */
-  boolean reportOverdue(long confirmedByMillis) {
+  /**
+   * Reports confirmed numbers that are overdue; returns whether unreported ones remain.
+   *
+   * @param skipsCopies whether a gap may include finished messages, since an inbox skips their
+   *     copies. Otherwise the lowest gaps beyond the limit are dropped
+   */
+  boolean reportOverdue(long confirmedByMillis, boolean skipsCopies) {
     missingRanges.reportOverdue(
         confirmedByMillis,
         range -> {
           hasUnsavedChanges = true;
           observer.onRangeReported(this, range, State.GAP);
         });
+    if (skipsCopies && missingRanges.joinExcessRanges()) {
+      hasUnsavedChanges = true;
+      observer.onSuspectedGapClosed(this);
+    }
     for (MissingRange range : missingRanges.takeExcessRanges()) {
       noLongerExpectedNumbers.forgetNumbersBelow(range.to() + 1);
       observer.onRangeDropped(this, range);

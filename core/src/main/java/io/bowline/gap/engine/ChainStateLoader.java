@@ -17,6 +17,11 @@ public interface ChainStateLoader {
   /** Notes that a lane has one more chain. */
   void onChainAdded(int lane);
 
+  /** Whether the group has an inbox, which skips the copies of messages that it has applied. */
+  default boolean isBesideInbox() {
+    return false;
+  }
+
   /** As {@link WatermarkLedger#readFirstOwedNumbers}. */
   default long findFirstOwedNumber(Gap.Chain chain) {
     return WatermarkLedger.NONE_OWED;

@@ -288,7 +288,7 @@ public final class GapDetector {
 
   /** Returns what is to be reported now. Each item is returned only once. */
   public List<GapEvent> takeGapEvents(long nowMillis) {
-    openGaps.reportOverdue(nowMillis - graceMillis);
+    openGaps.reportOverdue(nowMillis - graceMillis, store != null && store.isBesideInbox());
     if (!keyGapDetector.isEmpty()) {
       keyGapDetector.reportOverdue(
           nowMillis - graceMillis,

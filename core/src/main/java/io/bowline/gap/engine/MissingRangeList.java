@@ -123,6 +123,22 @@ final class MissingRangeList {
     }
   }
 
+  /**
+   * Keeps to the limit by joining the lowest ranges into one, which then includes the numbers that
+   * have arrived between them. Returns whether any were joined.
+   */
+  boolean joinExcessRanges() {
+    if (ranges.size() <= maxRanges) {
+      return false;
+    }
+    List<MissingRange> lowest = ranges.subList(0, ranges.size() - maxRanges + 1);
+    MissingRange first = lowest.getFirst();
+    long to = lowest.getLast().to();
+    lowest.clear();
+    ranges.addFirst(first.subRange(first.from(), to));
+    return true;
+  }
+
   /** Removes and returns the ranges beyond the limit. */
   List<MissingRange> takeExcessRanges() {
     if (ranges.size() <= maxRanges) {

@@ -102,9 +102,10 @@ final class OpenGapRegistry implements ChainSequenceTracker.MissingRangeListener
   }
 
   /** Reports as gaps the missing numbers whose messages were known to be stored by this time. */
-  void reportOverdue(long confirmedByMillis) {
+  void reportOverdue(long confirmedByMillis, boolean skipsCopies) {
     if (!chainsWithUnreportedGaps.isEmpty()) {
-      chainsWithUnreportedGaps.removeIf(chain -> !chain.reportOverdue(confirmedByMillis));
+      chainsWithUnreportedGaps.removeIf(
+          chain -> !chain.reportOverdue(confirmedByMillis, skipsCopies));
     }
   }
 

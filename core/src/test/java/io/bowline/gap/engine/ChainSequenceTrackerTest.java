@@ -69,9 +69,20 @@ final class ChainSequenceTrackerTest {
     for (int gaps = 0; gaps <= MissingRangeList.DEFAULT_MAX_RANGES + 1; gaps++) {
       arrive(1 + 2L * gaps);
     }
-    chain.reportOverdue(0);
+    chain.reportOverdue(0, false);
     assertEquals(new Range(4, 4), missing().get(0));
     assertEquals(SequenceCheckResult.BEFORE_BASELINE, arrive(2));
+  }
+
+  @Test
+  void besideAnInboxTheLowestGapsAreJoinedInsteadOfDropped() {
+    chain.skipBaselineSearch();
+    for (int gaps = 0; gaps <= MissingRangeList.DEFAULT_MAX_RANGES + 2; gaps++) {
+      arrive(1 + 2L * gaps);
+    }
+    chain.reportOverdue(0, true);
+    assertEquals(MissingRangeList.DEFAULT_MAX_RANGES, missing().size());
+    assertEquals(List.of(new Range(2, 6), new Range(8, 8)), missing().subList(0, 2));
   }
 
   @Test
