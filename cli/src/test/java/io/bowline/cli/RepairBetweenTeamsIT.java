@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.TwoTeams.Broker;
 import io.bowline.cli.console.ConsoleVisit;
@@ -26,10 +28,12 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -204,6 +208,76 @@ final class RepairBetweenTeamsIT {
     assertEquals(List.of("lost"), calls);
   }
 
+  /** One lane has more gaps than a chain keeps apart, and than one command names. */
+  @Test
+  @Tag("long")
+  void aScatteredLossIsRepairedWholeAlsoIfCopiesAreLost() throws Exception {
+    TwoTeams teams = open(new TwoTeams(Broker.RABBITMQ));
+    teams.plain.admin().ensure(teams.spec());
+    ReliableConsumer member = startBilling(teams, same -> same);
+    teams.startRelay();
+    sendToAllLanes(teams, "before");
+    member.close();
+    calls.clear();
+    List<String> ids = IntStream.range(0, 800).mapToObj(n -> "order" + n).toList();
+    send(teams, ids.stream().map(id -> order(teams, id)).toList());
+    loseFromFirstLane(teams, ids.size(), position -> position % 2 == 0);
+    member = startBilling(teams, same -> same);
+    sendToAllLanes(teams, "after");
+    awaitReportedGaps(teams, 256);
+    member.close();
+
+    List<String> commands = teams.readRepairCommands();
+    assertEquals(2, commands.size());
+    int copies = 0;
+    for (String command : commands) {
+      copies += teams.runAsShop(command + " --json").json().path("resent").asInt();
+    }
+    loseFromFirstLane(teams, copies, position -> position == 2);
+    startBilling(teams, same -> same);
+    awaitReportedGaps(teams, 2);
+    String ofCopies = teams.readRepairCommand();
+    assertTrue(ofCopies.contains("--source=" + teams.group + ".replay"), ofCopies);
+    teams.readRepairCommands().forEach(teams::runAsShop);
+
+    Patience.until("the gaps are closed", () -> teams.gaps(teams.group).isEmpty());
+    assertEquals(
+        ids.stream().sorted().toList(),
+        calls.stream().filter(id -> id.startsWith("order")).sorted().toList());
+  }
+
+  private static void awaitReportedGaps(TwoTeams teams, int count) {
+    Patience.until(
+        count + " gaps are reported",
+        () -> {
+          List<String> gaps = teams.gaps(teams.group);
+          return gaps.size() == count && gaps.stream().allMatch(gap -> gap.endsWith("GAP"));
+        },
+        () -> teams.gaps(teams.group));
+  }
+
+  /** Of the messages in a queue of RabbitMQ, removes some and returns the others in their order. */
+  private static void loseFromFirstLane(TwoTeams teams, int messages, IntPredicate isLost)
+      throws Exception {
+    ConnectionFactory broker = new ConnectionFactory();
+    broker.setUri(Broker.RABBITMQ.address().replaceFirst("rabbitmq(.*)\\?.*", "amqp$1"));
+    try (var connection = broker.newConnection()) {
+      Channel channel = connection.createChannel();
+      String queue = teams.topic + "." + teams.group + ".0";
+      List<Long> tags = new CopyOnWriteArrayList<>();
+      channel.basicQos(messages);
+      channel.basicConsume(
+          queue, false, (_, one) -> tags.add(one.getEnvelope().getDeliveryTag()), _ -> {});
+      Patience.until("all are delivered", () -> tags.size() == messages);
+      for (int position = 0; position < messages; position++) {
+        if (isLost.test(position)) {
+          channel.basicAck(tags.get(position), false);
+        }
+      }
+      channel.close();
+    }
+  }
+
   @Test
   void aWrongCommandIsRefusedWithItsCauseAndSendsNothing() throws Exception {
     TwoTeams teams = open(new TwoTeams(Broker.KAFKA));
@@ -212,11 +286,13 @@ final class RepairBetweenTeamsIT {
     TwoTeams others = open(new TwoTeams(Broker.KAFKA));
     others.plain.admin().ensure(others.spec());
     others.startRelay();
+    assertRefused(others.runAsShop(command), "keeps messages of topic");
     send(others, List.of(order(teams, "of another outbox")));
     Patience.until("it is handled", () -> calls.remove("of another outbox"));
 
+    assertRefused(teams.runAsShop(command.replace(teams.topic, others.topic)), "another topic");
     assertRefused(
-        teams.runAsShop(command.replace(teams.topic, others.topic)), "keeps messages of topic");
+        teams.runAsShop(command.replace(teams.group, "shipping")), "another topic, group");
     assertRefused(others.runAsShop(command), "from another database");
     assertRefused(
         teams.runAsShop(command.replace("\"$BROKER\"", Broker.RABBITMQ.address())),

@@ -292,15 +292,18 @@ final class TwoTeams implements AutoCloseable {
         .toList();
   }
 
-  /** The command that {@code bowline gaps} prints with billing's database alone. */
-  String readRepairCommand() {
-    Shell.Result gaps = Shell.run("gaps", billingTables.getJdbcUrl(), topic, group);
-    return gaps.out()
+  /** The commands that {@code bowline gaps} prints with billing's database alone. */
+  List<String> readRepairCommands() {
+    return Shell.run("gaps", billingTables.getJdbcUrl(), topic, group)
+        .out()
         .lines()
         .map(String::strip)
         .filter(line -> line.startsWith("bowline repair"))
-        .findFirst()
-        .orElseThrow(() -> new AssertionError(gaps));
+        .toList();
+  }
+
+  String readRepairCommand() {
+    return readRepairCommands().getFirst();
   }
 
   /** Runs a printed command with the shop's database and its login at the broker. */

@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
       "",
       "  bowline repair kafka://localhost:9092 jdbc:postgresql://db/shop orders billing \\",
       "      --source=shop --lost=19aa3c5e8d01f2:7:3-5 \\",
-      "      --inbox-since=2026-03-01T12:00:00Z --expires=2026-03-11T09:00:00Z"
+      "      --inbox-since=2026-03-01T12:00:00Z --expires=2026-03-11T09:00:00Z --checksum=27e77532"
     })
 public final class RepairCommand extends Subcommand.BrokerCommand {
   @Mixin private final StoreLoginOptions storeLogin = new StoreLoginOptions();
@@ -89,6 +89,13 @@ public final class RepairCommand extends Subcommand.BrokerCommand {
   private TypedTime expires = TypedTime.parseArgument("now");
 
   @Option(
+      names = "--checksum",
+      required = true,
+      paramLabel = "HEX",
+      description = "Shows that the topic, the group and the source are as they were printed.")
+  private String checksum = "";
+
+  @Option(
       names = "--partial",
       description = "Resends the others if some messages are not kept, or are too old.")
   private boolean isPartial;
@@ -112,6 +119,12 @@ public final class RepairCommand extends Subcommand.BrokerCommand {
             lost.stream().map(RepairCommand::parseNumbers).toList(),
             WrongUsage.wrapIllegalArgument(inboxSince::requireZone),
             WrongUsage.wrapIllegalArgument(expires::requireZone));
+    if (!request.checksum().equals(checksum)) {
+      throw new RepairRefused(
+          "This command was printed for another topic, group or source, so nothing is resent. Copy"
+              + " it again unchanged. For another group, ask its team for the one that bowline gaps"
+              + " prints");
+    }
     try (StoreConnector store =
         storeLogin.createConnector(storeAddress, terminal, brokerOptions.timeout())) {
       return resend(

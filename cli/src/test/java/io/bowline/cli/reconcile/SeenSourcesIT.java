@@ -83,6 +83,7 @@ final class SeenSourcesIT {
         shop.bill("a", "b", "c").deploySender();
         expectSources(shop, OK, List.of("shop relay numbers"));
         assertHas(reconcile(shop).out(), "has 0 open gaps. It is compared by numbers");
+        assertHas(reconcile(shop).out(), "The loss of a message from before 20");
         shop.bill("d", "e", "f");
       }
 

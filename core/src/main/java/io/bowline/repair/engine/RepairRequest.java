@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.repair.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ShellWords;
 import io.bowline.gap.Gap;
@@ -14,6 +16,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.zip.CRC32;
 
 /**
  * What a group with an inbox asks of one sender, which needs nothing of the group's database for
@@ -36,15 +40,15 @@ public record RepairRequest(
   /** The most gaps of one request, so that its command fits into a line of a log. */
   private static final int MAX_GAPS = 200;
 
-  /** Whether a gap is reported, and has numbers that an outbox may know. */
+  /** Whether a gap is reported, and has numbers that an outbox may know, also of its copies. */
   public static boolean covers(Gap gap) {
     return gap.state() == Gap.State.GAP
         && gap.cause() == Gap.Cause.UNKNOWN
         && gap.from() > 0
-        && !ReplayGroups.isReplayGroup(gap.source());
+        && ReplayGroups.ownerOf(gap.source()).map(gap.group()::equals).orElse(true);
   }
 
-  /** One request for each source of a group's gaps; none if the group has no inbox. */
+  /** The requests that cover a group's gaps, by source; none if the group has no inbox. */
   public static List<RepairRequest> read(Receiver receiver, List<Gap> gaps) {
     Map<String, List<Gap>> bySource =
         gaps.stream()
@@ -59,14 +63,14 @@ public record RepairRequest(
         Instant.ofEpochMilli(receiver.effects().queryNowMillis())
             .plus(VALIDITY)
             .truncatedTo(ChronoUnit.HOURS);
-    return bySource.entrySet().stream()
-        .map(ofSource ->
+    return bySource.values().stream()
+        .flatMap(ofSource -> ofSource.stream().gather(Gatherers.windowFixed(MAX_GAPS)))
+        .map(some ->
             new RepairRequest(
                 receiver.topic(),
                 receiver.group(),
-                ofSource.getKey(),
-                ofSource.getValue().stream()
-                    .limit(MAX_GAPS)
+                some.getFirst().source(),
+                some.stream()
                     .map(gap -> new LostNumbers(gap.epoch(), gap.lane(), gap.from(), gap.to()))
                     .toList(),
                 Instant.ofEpochMilli(since.getAsLong()),
@@ -76,19 +80,30 @@ public record RepairRequest(
 
   /** The words that precede the {@link #command}. */
   public String introduction() {
+    if (ReplayGroups.isReplayGroup(source)) {
+      return "If these lost messages were copies from an outbox, its operator resends them by:";
+    }
     return "If %s has sent the lost messages through an outbox, its operator resends them by:"
         .formatted(LogSafeText.formatName(source));
   }
 
+  /** Reveals a changed name, since only this group is known to skip copies. It is no signature. */
+  public String checksum() {
+    CRC32 names = new CRC32();
+    names.update(String.join("\n", topic, group, source).getBytes(UTF_8));
+    return "%08x".formatted(names.getValue());
+  }
+
   /** The command for the sender's operator, for a POSIX shell. */
   public String command() {
-    return "bowline repair \"$BROKER\" \"$OUTBOX_STORE\" %s %s --source=%s --lost=%s --inbox-since=%s --expires=%s"
+    return "bowline repair \"$BROKER\" \"$OUTBOX_STORE\" %s %s --source=%s --lost=%s --inbox-since=%s --expires=%s --checksum=%s"
         .formatted(
             ShellWords.quote(topic),
             ShellWords.quote(group),
             ShellWords.quote(source),
             lost.stream().map(LostNumbers::toString).collect(Collectors.joining(",")),
             inboxSince,
-            expires);
+            expires,
+            checksum());
   }
 }

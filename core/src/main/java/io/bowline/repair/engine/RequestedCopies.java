@@ -4,6 +4,7 @@ package io.bowline.repair.engine;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.engine.LostNumbers;
 import io.bowline.message.engine.NumberRangeSet;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.message.engine.ResentCopies;
 import io.bowline.repair.engine.KeptMessages.Kept;
 import io.bowline.repair.engine.KeptNumbers.SentNumber;
@@ -116,7 +117,7 @@ public final class RequestedCopies {
             selection.addReplacing(
                 sender,
                 kept,
-                request.source(),
+                ReplayGroups.isReplayGroup(request.source()) ? "" : request.source(),
                 ResentCopies.formatOriginal(
                     request.source(), numbers.stream().limit(MAX_NUMBERS_OF_COPY).toList()))));
     return selection;

@@ -23,11 +23,12 @@ import java.util.TreeMap;
  * 1970, and 0 if they are not known.
  *
  * @param name empty for the messages that name no source
+ * @param numbersSince since when its numbers are compared whole
  * @param lastWatermarkAt when the group last read a watermark of it
  * @param lastSentAt when its relay is last known to have sent; 0 if it is compared by ids
  */
 public record SeenSource(
-    String name, Comparison comparison, long lastWatermarkAt, long lastSentAt) {
+    String name, Comparison comparison, long numbersSince, long lastWatermarkAt, long lastSentAt) {
   /** Watermarks have stopped if a message is so much later: three repetitions, 15 min. */
   static final long MAX_WATERMARK_LAG_MILLIS = Duration.ofMinutes(15).toMillis();
 
@@ -80,10 +81,12 @@ public record SeenSource(
         .sorted(Comparator.comparingLong(SentChain::epoch).reversed())
         .forEach(one -> chains.computeIfAbsent(one.source(), _ -> new ArrayList<>()).add(one));
     Map<String, Long> watermarks = new HashMap<>();
+    Map<String, Long> starts = new HashMap<>();
     for (var one :
         new WatermarkLedger(receiver.gaps(), receiver.topic(), receiver.group())
             .readComparedSources()) {
       watermarks.put(one.source(), one.lastWatermarkAt().toEpochMilli());
+      starts.put(one.source(), one.since().toEpochMilli());
       chains.putIfAbsent(one.source(), List.of());
     }
     List<SeenSource> sources = new ArrayList<>();
@@ -93,7 +96,7 @@ public record SeenSource(
       String name = source.getKey();
       long watermarkAt = watermarks.getOrDefault(name, 0L);
       if (isKeptByAny(senders, source.getValue())) {
-        sources.add(new SeenSource(name, Comparison.IDS, watermarkAt, 0));
+        sources.add(new SeenSource(name, Comparison.IDS, 0, watermarkAt, 0));
         continue;
       }
       // A relay that no longer keeps its messages shows only by its new run.
@@ -105,9 +108,11 @@ public record SeenSource(
       from = Math.min(from, watermarkAt);
     }
     boolean hasUnnamed = addAppends(receiver.effects(), Math.max(since, from), sends);
-    sends.forEach((name, at) -> sources.add(of(name, watermarks.getOrDefault(name, 0L), at)));
+    sends.forEach((name, at) ->
+        sources.add(
+            of(name, starts.getOrDefault(name, 0L), watermarks.getOrDefault(name, 0L), at)));
     if (hasUnnamed && !sends.containsValue(0L)) {
-      sources.add(of("", 0, 0));
+      sources.add(of("", 0, 0, 0));
     }
     sources.sort(Comparator.comparing(SeenSource::name));
     return sources;
@@ -139,12 +144,12 @@ public record SeenSource(
     return appends.containsKey("");
   }
 
-  private static SeenSource of(String name, long watermarkAt, long sentAt) {
+  private static SeenSource of(String name, long since, long watermarkAt, long sentAt) {
     Comparison comparison =
         watermarkAt > 0 && sentAt <= watermarkAt + MAX_WATERMARK_LAG_MILLIS
             ? Comparison.NUMBERS
             : sentAt > 0 ? Comparison.NONE_OF_RELAY : Comparison.NONE_OF_UNKNOWN_KIND;
-    return new SeenSource(name, comparison, watermarkAt, sentAt);
+    return new SeenSource(name, comparison, since, watermarkAt, sentAt);
   }
 
   /** Says in whole sentences how it is compared, and what is to do. */
@@ -158,12 +163,15 @@ public record SeenSource(
             switch (comparison) {
               case IDS -> "compared by ids";
               case NUMBERS ->
-                  "compared by numbers, with the watermarks read until "
-                      + Instant.ofEpochMilli(lastWatermarkAt);
+                  "compared by numbers, with the watermarks read until %s. The loss of a message from before %s can go unnoticed"
+                      .formatted(
+                          Instant.ofEpochMilli(lastWatermarkAt),
+                          Instant.ofEpochMilli(numbersSince));
               case NONE_OF_RELAY ->
                   "a relay that is not compared, so the loss of its last messages goes unnoticed. "
                       + (lastWatermarkAt == 0
-                          ? "The group has read no watermark of it"
+                          ? "The group has read no watermark of it, and the first can take six"
+                              + " minutes"
                           : "Its watermarks stopped at " + Instant.ofEpochMilli(lastWatermarkAt))
                       + ". They need Bowline 2.1 at the sender, and the rights that the broker's"
                       + " page in docs/operation names";

@@ -138,9 +138,9 @@ final class ReplayRouter {
       if (!RabbitErrorClassifier.isForbidden(failure)) {
         throw failure;
       }
-      log.info(
-          "The replay for group {} of {} reaches every queue that is bound by a lane's number,"
-              + " since this user may not bind the group's queues: {}",
+      log.warn(
+          "The replay or resend for group {} of {} reaches every queue that is bound by a lane's"
+              + " number, since this user may not bind the group's queues: {}",
           group.group(),
           group.topic(),
           failure.getMessage());
