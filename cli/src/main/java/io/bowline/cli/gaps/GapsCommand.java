@@ -111,9 +111,7 @@ public final class GapsCommand extends Subcommand.StoreCommand {
       if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
         output.printToStderr("The gaps of a truncated lane may include messages that were handled");
       }
-      if (repairs.isEmpty()
-          && missed.stream()
-              .anyMatch(one -> isReportedAsLost(one) && !ReportedGaps.namesAll(one))) {
+      if (missed.stream().anyMatch(one -> isReportedAsLost(one) && !ReportedGaps.namesAll(one))) {
         output.printToStderr("KEYS are incomplete: " + ReportedGaps.UNNAMED);
       }
       for (RepairRequest repair : repairs) {
