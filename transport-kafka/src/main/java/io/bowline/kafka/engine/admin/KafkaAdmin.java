@@ -133,7 +133,7 @@ public final class KafkaAdmin
 
   @Override
   public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
-    return ensureTopic(provision, topic, requested);
+    return ensureTopic(provision, topic, requested, true);
   }
 
   /**
@@ -142,7 +142,10 @@ public final class KafkaAdmin
    * retention but the requested one.
    */
   Provisioning ensureTopic(
-      KafkaTopicProvisioner provisioner, TopicSpec topic, TopicStorage requested) {
+      KafkaTopicProvisioner provisioner,
+      TopicSpec topic,
+      TopicStorage requested,
+      boolean mayLackWatermarkTopic) {
     KafkaTopicProvisioner withDeadLetters = provisioner.withDeadLettersOf(topic, requested);
     return new BrokerAdmin() {
       @Override
@@ -164,7 +167,7 @@ public final class KafkaAdmin
 
       @Override
       public boolean needsWatermarkTopic(String name) {
-        return true;
+        return mayLackWatermarkTopic;
       }
     }.ensure(topic, requested);
   }

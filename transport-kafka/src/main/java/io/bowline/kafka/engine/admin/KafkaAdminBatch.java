@@ -8,6 +8,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.admin.KafkaBacklogCursor.OffsetRange;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
+import io.bowline.kafka.engine.connect.PrefetchedAnswers;
 import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
@@ -19,6 +20,7 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.GroupIndependentRetention;
 import io.bowline.transport.engine.InheritedRetentionCheck;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +50,7 @@ final class KafkaAdminBatch
   private final KafkaAudit audit;
   private final KafkaTopicProvisioner provisioner;
   private final List<Audited> topicUses;
+  private @Nullable PrefetchedAnswers<String, TopicDescription> watermarkTopics;
   private @Nullable FirstUnreadTimestamps firstTimestamps;
 
   KafkaAdminBatch(
@@ -85,7 +88,19 @@ final class KafkaAdminBatch
 
   @Override
   public Provisioning ensure(TopicSpec topic, TopicStorage storage) {
-    return single.ensureTopic(provisioner, topic, storage);
+    return single.ensureTopic(provisioner, topic, storage, mayLackWatermarkTopic(topic.topic()));
+  }
+
+  /** Asks for all topics of watermarks together. Whether one is as wanted is not reported. */
+  private boolean mayLackWatermarkTopic(String topic) {
+    if (watermarkTopics == null) {
+      Set<String> names =
+          topicUses.stream()
+              .map(use -> WatermarkTopics.nameFor(use.topic()))
+              .collect(Collectors.toSet());
+      watermarkTopics = PrefetchedAnswers.fetch(names, requestTimeout, lookups::topics);
+    }
+    return !watermarkTopics.hasAnswer(WatermarkTopics.nameFor(topic));
   }
 
   @Override

@@ -87,6 +87,11 @@ public final class PrefetchedAnswers<K, V> {
     return answer == null ? request.get() : answer;
   }
 
+  /** Whether a key has a value, or its permission is missing. */
+  public boolean hasAnswer(K key) {
+    return answers.containsKey(key);
+  }
+
   /** The value of a key; empty if it has no answer, or if the permission is missing. */
   public Optional<V> valueOf(K key) {
     return Optional.ofNullable(values.get(key));
