@@ -2,9 +2,9 @@
 package io.bowline.cli.access;
 
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.jdbc.JdbcDeadLetterRecords;
-import io.bowline.replay.ReplayBuilder;
 import java.time.Duration;
+import java.util.Optional;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,21 +14,21 @@ public final class LetterStoreOptions implements CloseableStoreOptions {
   @Option(
       names = "--store",
       paramLabel = "STORE",
-      description = "The database of the group's inbox (jdbc:…); needed if it has one in SQL.")
+      description =
+          "The database of the group's SQL inbox (jdbc:…), which a discard or a correction needs.")
   private @Nullable String address;
 
   @Mixin private final StoreLoginOptions login = new StoreLoginOptions();
 
   private @Nullable StoreConnector connector;
 
-  /** Names the database to a discard or a correction, if one is given. */
-  public ReplayBuilder applyTo(ReplayBuilder letters, Terminal terminal, Duration timeout) {
+  /** Opens the database if one is given, without using it yet. */
+  public Optional<DataSource> openDatabase(Terminal terminal, Duration timeout) {
     if (address == null) {
-      return letters;
+      return Optional.empty();
     }
     connector = login.createConnector(address, terminal, timeout);
-    return letters.recordedIn(
-        JdbcDeadLetterRecords.in(connector.pooledDatabase("records of dead letters")));
+    return Optional.of(connector.pooledDatabase("records of dead letters"));
   }
 
   @Override

@@ -9,9 +9,9 @@ import com.mongodb.MongoClientSettings;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.SqlOutboxes;
+import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Durations;
 import io.bowline.engine.PercentEncoder;
@@ -22,6 +22,7 @@ import io.bowline.mongodb.MongoGapStore;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
+import io.micrometer.observation.transport.Kind;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -74,11 +75,6 @@ public final class StoreConnector implements Store, AutoCloseable {
       return Kind.MONGODB;
     }
     return plain.startsWith("redis") ? Kind.REDIS : Kind.SQL;
-  }
-
-  @Override
-  public boolean isDatabase() {
-    return kind() == Kind.SQL;
   }
 
   /** Refuses an invalid address, without connecting. */

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.ChangeResult;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a dry run: what a change would do, and the change itself, limited to that.
+ * How the console shows the plan of a change, and the call that applies that plan.
  *
  * @param actionLabel the verb with the number of messages, such as {@code Replay 40 messages}
  * @param effectDescription what follows from it
@@ -21,26 +22,7 @@ record ChangePlan(
     List<String> warnings,
     byte @Nullable [] correctedBody,
     boolean irreversible,
-    @Nullable Supplier<Result> applyChange) {
-
-  /**
-   * The outcome of an applied change. If it has no warnings, the change was applied completely.
-   *
-   * @param setback the title for a change that was made and has not helped; null for any other
-   */
-  record Result(String summary, List<String> warnings, @Nullable String setback) {
-    Result(String summary, List<String> warnings) {
-      this(summary, warnings, null);
-    }
-
-    static Result of(String summary) {
-      return new Result(summary, List.of());
-    }
-
-    static Result withoutSuccess(String title, String summary) {
-      return new Result(summary, List.of(), title);
-    }
-  }
+    @Nullable Supplier<ChangeResult> applyChange) {
 
   /** Runs a dry run. Its failure, and that of the change, is shown to the operator. */
   interface DryRun {
@@ -54,7 +36,7 @@ record ChangePlan(
    */
   record Request(ConsoleLink backLink, DryRun dryRun) {}
 
-  static ChangePlan of(String verb, long messages, String effect, Supplier<Result> change) {
+  static ChangePlan of(String verb, long messages, String effect, Supplier<ChangeResult> change) {
     String action = verb + " " + PageFormatter.formatCount(messages, "message");
     return new ChangePlan(action, effect, List.of(), null, false, messages == 0 ? null : change);
   }

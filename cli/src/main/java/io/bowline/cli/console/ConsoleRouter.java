@@ -58,7 +58,7 @@ final class ConsoleRouter implements AutoCloseable {
         new DeadLetterAccess(
             broker, new DeadLetterGroupFinder(broker, settings.named().deadLetters()), stores);
     DeadLetterPages letters = new DeadLetterPages(dead, monitor);
-    ConsoleDeadLetterActions letterChanges = new ConsoleDeadLetterActions(dead);
+    DeadLetterActions letterChanges = new DeadLetterActions(dead, stores);
     pagesByPath.put("/dead-letters", letters::indexView);
     pagesByPath.put("/dead-letters/causes", letters::causesView);
     pagesByPath.put("/dead-letters/list", letters::listView);
@@ -70,23 +70,26 @@ final class ConsoleRouter implements AutoCloseable {
     RetryKeyPages keys = new RetryKeyPages(stores, monitor);
     pagesByPath.put("/keys", keys::indexView);
     pagesByPath.put("/keys/key", keys::keyView);
-    changeActionsByPath.put("/keys/retry", keys::retryRequest);
-    changeActionsByPath.put("/keys/skip", keys::skipRequest);
-    changeActionsByPath.put("/keys/edit", keys::editRequest);
+    RetryKeyActions keyChanges = new RetryKeyActions(stores);
+    changeActionsByPath.put("/keys/retry", keyChanges::retryRequest);
+    changeActionsByPath.put("/keys/skip", keyChanges::skipRequest);
+    changeActionsByPath.put("/keys/edit", keyChanges::editRequest);
 
     OutboxPages outboxes = new OutboxPages(stores, settings.named().keySequences());
     pagesByPath.put("/outbox", outboxes::indexView);
     pagesByPath.put("/outbox/key", outboxes::keyView);
-    changeActionsByPath.put("/outbox/retry", outboxes::retryRequest);
-    changeActionsByPath.put("/outbox/correct", outboxes::correctRequest);
-    changeActionsByPath.put("/outbox/drop", outboxes::dropRequest);
+    OutboxActions outboxChanges = new OutboxActions(stores);
+    changeActionsByPath.put("/outbox/retry", outboxChanges::retryRequest);
+    changeActionsByPath.put("/outbox/correct", outboxChanges::correctRequest);
+    changeActionsByPath.put("/outbox/drop", outboxChanges::dropRequest);
 
     GapPages gaps = new GapPages(broker, stores, monitor, outboxes, changeWorkflow != null);
     pagesByPath.put("/gaps", gaps::indexView);
-    changeActionsByPath.put("/gaps/repair", gaps::repairRequest);
-    changeActionsByPath.put("/gaps/close", gaps::closeRequest);
-    changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
-    changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
+    GapActions gapChanges = new GapActions(broker, stores);
+    changeActionsByPath.put("/gaps/repair", gapChanges::repairRequest);
+    changeActionsByPath.put("/gaps/close", gapChanges::closeRequest);
+    changeActionsByPath.put("/gaps/resend", gapChanges::resendRequest);
+    changeActionsByPath.put("/gaps/dismiss", gapChanges::dismissRequest);
 
     pagesByPath.put("/sources", new SourcePage(broker, stores)::view);
 

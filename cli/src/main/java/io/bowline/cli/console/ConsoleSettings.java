@@ -2,6 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
+import io.bowline.cli.repair.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

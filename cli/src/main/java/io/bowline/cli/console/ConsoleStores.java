@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.GapAccess;
+import io.bowline.cli.repair.NamedOutbox;
+import io.bowline.cli.repair.Store;
 import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.message.DeadLetterRecords;
 import java.util.List;
@@ -41,13 +44,17 @@ final class ConsoleStores implements AutoCloseable {
     return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
   }
 
+  List<Store> stores() {
+    return all.stream().map(CachedStore::store).toList();
+  }
+
+  List<DataSource> databases() {
+    return Store.databasesOf(stores());
+  }
+
   /** The records of dead letters in all SQL stores; empty without such a store. */
   Optional<DeadLetterRecords> letterRecords() {
-    DataSource[] databases =
-        all.stream()
-            .filter(CachedStore::isSql)
-            .map(one -> one.store.database())
-            .toArray(DataSource[]::new);
+    DataSource[] databases = databases().toArray(DataSource[]::new);
     return databases.length == 0
         ? Optional.empty()
         : Optional.of(JdbcDeadLetterRecords.in(databases));
@@ -55,6 +62,14 @@ final class ConsoleStores implements AutoCloseable {
 
   CachedStore selectedBy(HttpRequestParameters parameters) {
     return all.get(parameters.parseIndex("store", all.size()));
+  }
+
+  NamedOutbox outboxSelectedBy(HttpRequestParameters parameters) {
+    return new NamedOutbox(selectedBy(parameters).store.outboxes(), parameters.required("outbox"));
+  }
+
+  GapAccess gapAccess(CachedStore gapStore, LazyBrokerConnection broker) {
+    return new GapAccess(broker::getOrConnect, gapStore.store, stores());
   }
 
   @Override

@@ -23,13 +23,6 @@ record GapOutboxFinder(ConsoleStores stores) {
     }
   }
 
-  /** Asks the stores now, and fails if one does not answer. */
-  List<Choice> find(Gap gap) {
-    Map<Choice, GapEvidence> evidence = new LinkedHashMap<>();
-    sqlStores().forEach(store -> evidence.putAll(readEvidence(store, gap)));
-    return GapEvidence.strongest(evidence);
-  }
-
   /** Asks the stores through their caches. One that does not answer leaves a notice on the page. */
   Function<Gap, List<Choice>> findForPage(PageContext page, List<Gap> gaps) {
     List<Map<Gap, Map<Choice, GapEvidence>>> answers =

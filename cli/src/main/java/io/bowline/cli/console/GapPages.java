@@ -2,33 +2,20 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.console.GapOutboxFinder.Choice;
-import io.bowline.cli.repair.GapEvidence;
-import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.repair.GroupGapSnapshot;
-import io.bowline.cli.repair.Operator;
-import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.SkippedCheck;
-import io.bowline.engine.LogSafeText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.GapResendHistory;
-import io.bowline.gap.engine.GapStoreAdmin;
-import io.bowline.jdbc.Resent;
-import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.repair.engine.RepairRequest;
-import io.bowline.repair.engine.Resender;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
-/** The console page that lists gaps, with its actions to resend or dismiss them. Thread-safe. */
+/** The console page that lists gaps. Thread-safe. */
 final class GapPages {
   private static final int MAX_GAPS_SHOWN = 100;
 
@@ -114,13 +101,13 @@ final class GapPages {
     if (reported.isEmpty()) {
       return Optional.of(GapVerdicts.NONE);
     }
-    GroupGapJudge judge = new GroupGapJudge(broker, stores, group.store, group.group);
+
     // It may wait for the broker, which must not take the threads of the store.
     return page.queryWithCache(
         broker.queryCache,
         List.of("verdicts", group.store.index(), reported),
         PageContext.DEFAULT_CACHE_TIME,
-        () -> GapVerdicts.read(judge, reported));
+        () -> GapVerdicts.read(stores.gapAccess(group.store, broker), reported));
   }
 
   private List<ConsoleTopicGroup> groupsWithoutStore(PageContext page, List<GroupGaps> checked) {
@@ -278,7 +265,7 @@ final class GapPages {
         link.apply("/gaps/dismiss"));
   }
 
-  private static String describeMessageCount(Gap gap) {
+  static String describeMessageCount(Gap gap) {
     if (gap.cause() != Gap.Cause.UNKNOWN) {
       return gap.to() == 0
           ? "an unknown number of messages"
@@ -287,178 +274,5 @@ final class GapPages {
     long ofKeys = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
     return PageFormatter.formatCount(
         gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
-  }
-
-  /**
-   * Returns a supplier that reads the requested gap anew each time, and fails if the gap has
-   * changed.
-   */
-  private Supplier<Gap> currentGapReader(HttpRequestParameters parameters) {
-    Store store = stores.selectedBy(parameters).store();
-    ConsoleTopicGroup group = ConsoleTopicGroup.of(parameters);
-    List<String> id = List.of(parameters.required("gap"));
-    return () ->
-        store.gaps(
-            saved -> ReportedGaps.chosen(saved, group.topic(), group.groupName(), id).get(0));
-  }
-
-  ChangePlan.Request dismissRequest(HttpRequestParameters parameters) {
-    Store store = stores.selectedBy(parameters).store();
-    Supplier<Gap> current = currentGapReader(parameters);
-    String reason = parameters.required("reason");
-    return new ChangePlan.Request(
-        new ConsoleLink("/gaps"),
-        who -> {
-          Gap gap = current.get();
-          Supplier<ChangePlan.Result> change =
-              () -> {
-                if (!store.gaps(saved -> saved.dismiss(current.get(), who, reason))) {
-                  throw new IllegalStateException("The gap has changed since the dry run");
-                }
-                return ChangePlan.Result.of(
-                    "The gap is dismissed. Running members follow within about 10 s.");
-              };
-          String effect =
-              "Group %s no longer reports them as lost. Nothing is sent again."
-                  .formatted(PageFormatter.formatName(gap.group()));
-          return new ChangePlan(
-              "Dismiss the gap of " + describeMessageCount(gap),
-              effect,
-              List.of(),
-              null,
-              true,
-              change);
-        });
-  }
-
-  /** Resends the messages of a gap that the group's inbox lacks. */
-  ChangePlan.Request repairRequest(HttpRequestParameters parameters) {
-    return new ChangePlan.Request(new ConsoleLink("/gaps"), openRepair(parameters)::planResend);
-  }
-
-  ChangePlan.Request closeRequest(HttpRequestParameters parameters) {
-    return new ChangePlan.Request(new ConsoleLink("/gaps"), openRepair(parameters)::planClose);
-  }
-
-  private JudgedGapRepair openRepair(HttpRequestParameters parameters) {
-    return new JudgedGapRepair(
-        new GroupGapJudge(
-            broker, stores, stores.selectedBy(parameters), ConsoleTopicGroup.of(parameters)),
-        currentGapReader(parameters));
-  }
-
-  /**
-   * Resends all messages of a gap that has no verdicts, from the outbox that the operator names.
-   */
-  ChangePlan.Request resendRequest(HttpRequestParameters parameters) {
-    Supplier<Gap> current = currentGapReader(parameters);
-    String outbox = parameters.required("outbox");
-    Store sender =
-        stores.all().stream()
-            .filter(store -> store.isSql() && outbox.startsWith(store.index() + ":"))
-            .findFirst()
-            .orElseThrow(() -> new Refusal(404, "There is no such outbox."))
-            .store();
-    OutboxRepair repair =
-        new OutboxRepair(sender.outboxes(), outbox.substring(outbox.indexOf(':') + 1));
-    Store store = stores.selectedBy(parameters).store();
-    return new ChangePlan.Request(
-        new ConsoleLink("/gaps"), who -> planResend(repair, sender, outbox, store, current, who));
-  }
-
-  /** Fails if the chosen outbox does not have the messages of a gap, and another one has. */
-  private void requireNoOtherOutboxHas(Gap gap, OutboxRepair chosen, String chosenValue) {
-    List<Choice> keepers = outboxFinder.find(gap);
-    if (!keepers.isEmpty()
-        && keepers.stream().noneMatch(one -> one.formValue().equals(chosenValue))) {
-      throw new IllegalArgumentException(
-          "Outbox %s does not have the messages of this gap, but another one has. Go back, and choose %s."
-              .formatted(
-                  PageFormatter.formatName(chosen.name()),
-                  keepers.stream().map(Choice::label).collect(Collectors.joining(" or "))));
-    }
-  }
-
-  private ChangePlan planResend(
-      OutboxRepair repair,
-      Store sender,
-      String outboxValue,
-      Store store,
-      Supplier<Gap> gapReader,
-      String operatorName) {
-    Gap gap = gapReader.get();
-    Supplier<Resent<Gap.KeyNumbers>> dryRun =
-        () -> repair.resend(gap, gap.source(), new Operator(operatorName, true));
-    Resent<Gap.KeyNumbers> planned;
-    try {
-      planned = dryRun.get();
-    } catch (IllegalArgumentException refused) {
-      requireNoOtherOutboxHas(gap, repair, outboxValue);
-      throw refused;
-    }
-    if (!GapEvidence.hasAny(planned)) {
-      requireNoOtherOutboxHas(gap, repair, outboxValue);
-    }
-    GroupCopies copies =
-        store.gaps(saved ->
-            GroupCopies.open(
-                broker.getOrConnect(),
-                JdbcRepair.openSender(sender.database(), repair.name(), gap.topic()),
-                gap.topic(),
-                gap.group(),
-                saved,
-                store.kind() == Store.Kind.SQL ? store.database() : null));
-    Supplier<Optional<Instant>> resent =
-        () ->
-            store.gaps(
-                saved -> GapResendHistory.read(saved, gap.topic(), gap.group()).lastResentAt(gap));
-    Optional<Instant> before = resent.get();
-    Supplier<ChangePlan.Result> change =
-        () -> {
-          if (!gapReader.get().keys().equals(gap.keys())
-              || !resent.get().equals(before)
-              || !Set.copyOf(planned.resent()).containsAll(dryRun.get().resent())) {
-            throw new IllegalStateException("The gap or the outbox has changed since the dry run");
-          }
-          Resender.Result done =
-              copies.resend(planned.resent(), gap.source(), new Operator(operatorName, false));
-          List<String> warnings = resendWarnings(planned);
-          GroupCopies.describeFailure(done, false).ifPresent(warnings::add);
-          if (planned.missing().isEmpty() && done.confirmed() == done.planned()) {
-            store
-                .gaps(saved -> GroupGapSnapshot.recordResendOrReturnWarning(saved, gap))
-                .ifPresent(warnings::add);
-          }
-          return new ChangePlan.Result(
-              PageFormatter.formatCount(done.confirmed(), "message")
-                  + " sent again. Dismiss the gap once they are processed.",
-              warnings);
-        };
-    String effect =
-        "Only group %s receives them. %s."
-            .formatted(
-                PageFormatter.formatName(gap.group()),
-                GroupCopies.describeOrder(
-                    copies.resend(
-                        planned.resent(), gap.source(), new Operator(operatorName, true))));
-    List<String> warnings = resendWarnings(planned);
-    before.ifPresent(at -> warnings.add(0, "This gap was already resent at " + at + "."));
-    return ChangePlan.of("Resend", planned.resent().size(), effect, change).withWarnings(warnings);
-  }
-
-  private static List<String> resendWarnings(Resent<Gap.KeyNumbers> result) {
-    List<String> warnings = new ArrayList<>();
-    if (!result.waiting().isEmpty()) {
-      warnings.add(
-          "Still in the outbox: " + PageFormatter.formatCount(result.waiting().size(), "message"));
-    }
-    if (!result.missing().isEmpty()) {
-      warnings.add(
-          "The outbox has not kept the numbers "
-              + LogSafeText.formatList(result.missing())
-              + ". "
-              + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
-    }
-    return warnings;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.GapAccess;
 import io.bowline.gap.Gap;
 import io.bowline.repair.engine.CheckedGap;
 import io.bowline.repair.engine.JudgedMessage;
@@ -41,7 +42,7 @@ record GapVerdicts(Map<Gap, Summary> summaries, @Nullable String whyNone) {
       gap.messages().forEach(one -> counts.merge(one.verdict(), 1L, Long::sum));
       return new Summary(
           gap.state(),
-          gap.messages().stream().anyMatch(JudgedGapRepair::isLacking),
+          gap.messages().stream().anyMatch(JudgedMessage::isLacking),
           counts,
           gap.messages().stream()
               .sorted(
@@ -69,10 +70,11 @@ record GapVerdicts(Map<Gap, Summary> summaries, @Nullable String whyNone) {
   }
 
   /** Asks the engine. A failure is only noted, since the gaps must be shown in any case. */
-  static GapVerdicts read(GroupGapJudge judge, List<Gap> gaps) {
+  static GapVerdicts read(GapAccess access, List<Gap> gaps) {
+    Gap any = gaps.getFirst();
     try {
-      return judge
-          .judge(gaps)
+      return access
+          .tryWithEngine(any.topic(), any.group(), repair -> repair.judgeGaps(gaps))
           .map(GapVerdicts::of)
           .orElseGet(() ->
               new GapVerdicts(

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.ChangeResult;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.Threads;
+import io.bowline.repair.engine.RepairRefused;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes each change from its dry run through its confirmation to its result. The plan stays on the
- * server, so a confirmation cannot widen it, and a repeated one changes nothing. Thread-safe.
+ * server, so a confirmation cannot widen it, and a second one is refused. Thread-safe.
  */
 final class OperatorChangeWorkflow implements AutoCloseable {
   /**
@@ -45,7 +47,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
       ConsoleLink backLink,
       @Nullable Map<String, Object> form,
       CompletableFuture<AsyncQueryCache.Answer<ChangePlan>> plan,
-      @Nullable CompletableFuture<AsyncQueryCache.Answer<ChangePlan.Result>> result) {}
+      @Nullable CompletableFuture<AsyncQueryCache.Answer<ChangeResult>> result) {}
 
   OperatorChangeWorkflow(Runnable afterChange) {
     this.afterChange = afterChange;
@@ -82,23 +84,23 @@ final class OperatorChangeWorkflow implements AutoCloseable {
       throw new Refusal(
           403, "This change would be logged under another user's name. Start your own dry run.");
     }
-    if (change.result == null) {
-      AsyncQueryCache.Answer<ChangePlan> answer = change.plan.getNow(null);
-      ChangePlan plan = answer == null ? null : answer.value();
-      Supplier<ChangePlan.Result> action = plan == null ? null : plan.applyChange();
-      if (answer == null || action == null) {
-        throw new Refusal(409, "The dry run has found nothing that could be confirmed.");
-      }
-      if (answer.answeredAt().plus(DRY_RUN_VALIDITY).isBefore(Instant.now())) {
-        throw new Refusal(
-            409, "The dry run is older than 10 min. Nothing was changed: start again.");
-      }
-      CompletableFuture<AsyncQueryCache.Answer<ChangePlan.Result>> result =
-          startInBackground(action).whenComplete((done, never) -> afterChange.run());
-      changesById.remove(id); // removed first, so that the change counts as the newest
-      changesById.put(
-          id, new ProposedChange(operatorName, change.backLink, change.form, change.plan, result));
+    if (change.result != null) { // as after a double click, so the first result is shown too
+      return linkToChange(id).withParameter("repeated", "true");
     }
+    AsyncQueryCache.Answer<ChangePlan> answer = change.plan.getNow(null);
+    ChangePlan plan = answer == null ? null : answer.value();
+    Supplier<ChangeResult> action = plan == null ? null : plan.applyChange();
+    if (answer == null || action == null) {
+      throw new Refusal(409, "The dry run has found nothing that could be confirmed.");
+    }
+    if (answer.answeredAt().plus(DRY_RUN_VALIDITY).isBefore(Instant.now())) {
+      throw new Refusal(409, "The dry run is older than 10 min. Nothing was changed: start again.");
+    }
+    CompletableFuture<AsyncQueryCache.Answer<ChangeResult>> result =
+        startInBackground(action).whenComplete((done, never) -> afterChange.run());
+    changesById.remove(id); // removed first, so that the change counts as the newest
+    changesById.put(
+        id, new ProposedChange(operatorName, change.backLink, change.form, change.plan, result));
     return linkToChange(id);
   }
 
@@ -138,7 +140,12 @@ final class OperatorChangeWorkflow implements AutoCloseable {
     ProposedChange change = requireChange(id);
     Map<String, Object> model =
         PageView.model(
-            "back", change.backLink, "who", PageFormatter.formatName(change.operatorName));
+            "back",
+            change.backLink,
+            "who",
+            PageFormatter.formatName(change.operatorName),
+            "repeated",
+            change.result != null && page.parameters.optional("repeated") != null);
     AsyncQueryCache.Answer<?> answer =
         (change.result == null
                 ? page.awaitUntilDeadline(change.plan)
@@ -156,7 +163,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
               planModel(page, plan, id),
               "form",
               plan.applyChange() == null ? change.form : null));
-    } else if (answer.value() instanceof ChangePlan.Result result) {
+    } else if (answer.value() instanceof ChangeResult result) {
       title =
           Objects.requireNonNullElse(
               result.setback(), result.warnings().isEmpty() ? "Done" : "Done, with warnings");
@@ -170,9 +177,10 @@ final class OperatorChangeWorkflow implements AutoCloseable {
               "warnings",
               page.formatter.formatEachLine(result.warnings())));
     } else {
-      title = change.result == null ? "Nothing was changed" : "The change failed";
+      boolean wasAttempted = change.result != null && !(answer.failure() instanceof RepairRefused);
+      title = wasAttempted ? "The change failed" : "Nothing was changed";
       model.put("failure", page.formatter.formatFailure(Objects.requireNonNull(answer.failure())));
-      model.putAll(PageView.model("attempted", change.result != null, "form", change.form));
+      model.putAll(PageView.model("attempted", wasAttempted, "form", change.form));
     }
     return new PageView("change", title, model);
   }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-import io.bowline.cli.repair.Operator;
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.repair.OutboxRelays;
-import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.store.UnreadableTable;
@@ -11,7 +10,6 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelayBuilder;
-import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Scheduled;
@@ -28,10 +26,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The console pages for outboxes, with their actions to retry a parked key and to correct or drop
- * its message. Thread-safe.
- */
+/** The console pages for outboxes and their parked keys. Thread-safe. */
 final class OutboxPages {
   private static final int MAX_OUTBOXES_SHOWN = 50;
   private static final int MAX_PARKED_KEYS_SHOWN = 200;
@@ -314,22 +309,17 @@ final class OutboxPages {
         .withParameter("parked", keyToken);
   }
 
-  private OutboxRepair openRepair(HttpRequestParameters parameters) {
-    return new OutboxRepair(
-        stores.selectedBy(parameters).store().outboxes(), parameters.required("outbox"));
-  }
-
   PageView keyView(PageContext page) {
     ConsoleStores.CachedStore store = stores.selectedBy(page.parameters);
-    OutboxRepair repair = openRepair(page.parameters);
+    NamedOutbox outbox = stores.outboxSelectedBy(page.parameters);
     String name = page.parameters.required("outbox");
     String token = page.parameters.required("parked");
     Supplier<Optional<Map<String, Object>>> question =
         () ->
-            repair
+            outbox
                 .store()
                 .findParked(token)
-                .map(key -> keyDetailsModel(page, store, name, repair, key));
+                .map(key -> keyDetailsModel(page, store, name, outbox, key));
     Optional<Map<String, Object>> found =
         page.queryWithCache(
                 store.queryCache(),
@@ -347,9 +337,9 @@ final class OutboxPages {
       PageContext page,
       ConsoleStores.CachedStore store,
       String name,
-      OutboxRepair repair,
+      NamedOutbox outbox,
       Parked key) {
-    OutboxRepair.Messages messages = repair.messages(key);
+    NamedOutbox.Messages messages = outbox.messages(key);
     Function<String, ConsoleLink> action =
         path ->
             linkToKey(path, store.index(), name, key.token()).withParameter("id", key.messageId());
@@ -376,7 +366,7 @@ final class OutboxPages {
             "more",
             !messages.complete() || first.size() < messages.first().size(),
             "numbered",
-            repair.needsSource(key),
+            !outbox.canContinueKeyNumbers(key, null),
             "source",
             proposedKeySequenceSource,
             "retry",
@@ -384,113 +374,5 @@ final class OutboxPages {
             "drop",
             key.messageId().isEmpty() ? null : action.apply("/outbox/drop")));
     return model;
-  }
-
-  ChangePlan.Request retryRequest(HttpRequestParameters parameters) {
-    OutboxRepair repair = openRepair(parameters);
-    String token = parameters.required("parked");
-    String source = parameters.optional("source");
-    ReleasedKeyWatch watch = watchOf(parameters);
-    return changeRequest(who -> {
-      Parked key = repair.parked(token);
-      repair.retry(key, source, new Operator(who, true));
-      OutboxRepair.Messages messages = repair.messages(key);
-      Supplier<ChangePlan.Result> change =
-          () ->
-              resultOrFail(
-                  isUnchangedSinceDryRun(repair, key)
-                      && repair.retry(key, source, new Operator(who, false)),
-                  watch,
-                  "The key is released.");
-      String effect =
-          "Key %s of topic %s is released: a relay sends its messages in their order."
-              .formatted(
-                  PageFormatter.formatName(key.key()), PageFormatter.formatName(key.topic()));
-      // A key that was parked by hand may have no message, and must still be released.
-      String action =
-          "Retry "
-              + (messages.complete() ? "" : "at least ")
-              + PageFormatter.formatCount(messages.first().size(), "message");
-      List<String> warnings =
-          key.held() ? List.of("It was parked by hand: " + key.reason()) : List.of();
-      return new ChangePlan(action, effect, warnings, null, false, change);
-    });
-  }
-
-  ChangePlan.Request dropRequest(HttpRequestParameters parameters) {
-    OutboxRepair repair = openRepair(parameters);
-    String token = parameters.required("parked");
-    String id = parameters.requiredAllowingBlank("id");
-    ReleasedKeyWatch watch = watchOf(parameters);
-    String effect =
-        "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
-            .formatted(PageFormatter.formatName(id));
-    return changeRequest(who -> {
-      Parked key = repair.refused(token, id);
-      OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-      return ChangePlan.of(
-              "Drop",
-              1,
-              effect,
-              () ->
-                  resultOrFail(
-                      isUnchangedSinceDryRun(repair, key) && outbox.drop(token, id, who),
-                      watch,
-                      "1 message dropped."))
-          .asIrreversible();
-    });
-  }
-
-  ChangePlan.Request correctRequest(HttpRequestParameters parameters) {
-    OutboxRepair repair = openRepair(parameters);
-    String token = parameters.required("parked");
-    String id = parameters.requiredAllowingBlank("id");
-    OutboxCorrection correction = OutboxCorrection.of(parameters);
-    ReleasedKeyWatch watch = watchOf(parameters);
-    String effect =
-        "Message %s is sent %s, and then the later messages of its key."
-            .formatted(PageFormatter.formatName(id), correction.describe());
-    return changeRequest(who -> {
-      Parked key = repair.refused(token, id);
-      OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-      Message corrected = correction.applyTo(repair.messages(key).withId(id));
-      return ChangePlan.of(
-              "Correct and send",
-              1,
-              effect,
-              () ->
-                  resultOrFail(
-                      isUnchangedSinceDryRun(repair, key) && outbox.correct(token, corrected, who),
-                      watch,
-                      "1 message corrected."))
-          .withBody(correction.body);
-    });
-  }
-
-  /**
-   * Whether a key is still parked exactly as the dry run saw it. False if the key was parked again
-   * since then, even for the same message.
-   */
-  private static boolean isUnchangedSinceDryRun(OutboxRepair repair, Parked key) {
-    return repair.parked(key.token()).equals(key);
-  }
-
-  private ReleasedKeyWatch watchOf(HttpRequestParameters parameters) {
-    return new ReleasedKeyWatch(
-        stores.selectedBy(parameters).store().outboxes(),
-        parameters.required("outbox"),
-        parameters.required("parked"));
-  }
-
-  private static ChangePlan.Request changeRequest(ChangePlan.DryRun dryRun) {
-    return new ChangePlan.Request(new ConsoleLink("/outbox"), dryRun);
-  }
-
-  private static ChangePlan.Result resultOrFail(
-      boolean succeeded, ReleasedKeyWatch watch, String summary) {
-    if (!succeeded) {
-      throw new IllegalStateException("The key has changed since the dry run: look at it again");
-    }
-    return watch.awaitOutcome(summary);
   }
 }

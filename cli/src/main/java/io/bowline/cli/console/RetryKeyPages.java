@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-import io.bowline.cli.repair.KeyRepair;
-import io.bowline.cli.repair.Operator;
 import io.bowline.cli.text.Spans;
 import io.bowline.cli.text.TypedSpellings;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -16,15 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * The console pages for the keys in retry stores, with their actions to retry, skip or edit.
- * Thread-safe.
- */
+/** The console pages for the keys in retry stores. Thread-safe. */
 final class RetryKeyPages {
   /** The most parked keys, and the most waiting keys, that the page lists for one group. */
   private static final int MAX_KEYS_SHOWN = 100;
@@ -152,8 +145,7 @@ final class RetryKeyPages {
     return group.link(path).withParameter("store", store).withParameter("key", key);
   }
 
-  private static StoredKeys openStoredKeys(
-      ConsoleStores.CachedStore store, ConsoleTopicGroup group) {
+  static StoredKeys openStoredKeys(ConsoleStores.CachedStore store, ConsoleTopicGroup group) {
     return JdbcRetryStore.in(store.store().database()).keys(group.topic(), group.groupName());
   }
 
@@ -210,91 +202,5 @@ final class RetryKeyPages {
         "skip",
         linkToKey("/keys/skip", store.index(), group, key).withParameter("id", found.messageId()));
     return model;
-  }
-
-  ChangePlan.Request retryRequest(HttpRequestParameters parameters) {
-    String key = parameters.requiredAllowingBlank("key");
-    return changeRequest(
-        parameters,
-        repair -> repair.retry(key),
-        (found, change) ->
-            ChangePlan.of(
-                "Retry",
-                found.messages(),
-                "Key %s is due now, and its first message gets all its attempts again."
-                    .formatted(PageFormatter.formatName(key)),
-                change));
-  }
-
-  ChangePlan.Request skipRequest(HttpRequestParameters parameters) {
-    String key = parameters.requiredAllowingBlank("key");
-    String id = parameters.requiredAllowingBlank("id");
-    String effect =
-        "Message %s goes to the dead letters, and key %s continues with its later messages."
-            .formatted(PageFormatter.formatName(id), PageFormatter.formatName(key));
-    return changeRequest(
-        parameters,
-        repair -> repair.skip(key, id),
-        (found, change) -> ChangePlan.of("Skip", 1, effect, change));
-  }
-
-  ChangePlan.Request editRequest(HttpRequestParameters parameters) {
-    String key = parameters.requiredAllowingBlank("key");
-    String id = parameters.requiredAllowingBlank("id");
-    byte[] body = parameters.editedBody();
-    String effect =
-        "Message %s gets this body, and key %s is due now."
-            .formatted(PageFormatter.formatName(id), PageFormatter.formatName(key));
-    return changeRequest(
-        parameters,
-        repair -> repair.edit(key, id, body),
-        (found, change) -> ChangePlan.of("Correct and retry", 1, effect, change).withBody(body));
-  }
-
-  private ChangePlan.Request changeRequest(
-      HttpRequestParameters parameters,
-      Function<KeyRepair, KeyRepair.Outcome> action,
-      BiFunction<StoredKey, Supplier<ChangePlan.Result>, ChangePlan> plan) {
-    ConsoleStores.CachedStore store = stores.selectedBy(parameters);
-    ConsoleTopicGroup group = ConsoleTopicGroup.of(parameters);
-    String key = parameters.requiredAllowingBlank("key");
-    String absent = "Key %s has no stored message any more".formatted(key);
-    StoredKeys keys = openStoredKeys(store, group);
-    Function<Operator, ChangePlan.Result> run =
-        operator -> {
-          KeyRepair.Outcome outcome =
-              action.apply(
-                  new KeyRepair(keys, group.topic(), group.groupName(), operator, same -> absent));
-          if (outcome.refusal() != null) {
-            throw new IllegalStateException(outcome.refusal());
-          }
-          return ChangePlan.Result.of(
-              PageFormatter.formatName("Key %s is %s.".formatted(key, outcome.effect())));
-        };
-    return new ChangePlan.Request(
-        new ConsoleLink("/keys"),
-        who -> {
-          var _ = run.apply(new Operator(who, true));
-          StoredKey found = keys.find(key).orElseThrow(() -> new IllegalStateException(absent));
-          return plan.apply(
-              found,
-              () -> {
-                StoredKey now = keys.find(key).orElseThrow(() -> new IllegalStateException(absent));
-                if (!now.messageId().equals(found.messageId())) {
-                  throw new IllegalStateException(
-                      "Key %s waits for another message by now: look at it again".formatted(key));
-                }
-                if (found.isParked()
-                    && !failureFingerprint(now).equals(failureFingerprint(found))) {
-                  throw new IllegalStateException(
-                      "Key %s was tried again meanwhile: look at it again".formatted(key));
-                }
-                return run.apply(new Operator(who, false));
-              });
-        });
-  }
-
-  private static List<Object> failureFingerprint(StoredKey key) {
-    return List.of(key.due(), key.attempts(), key.reason());
   }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-import io.bowline.cli.repair.GroupCopies;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.jdbc.engine.repair.JdbcRepair.GroupOfTopic;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.Receiver;
-import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.SeenSource;
 import io.bowline.repair.engine.Sender;
@@ -26,29 +25,18 @@ record SourcePage(LazyBrokerConnection broker, ConsoleStores stores) {
     return new PageView("sources", "Sources", PageView.model("groups", groups));
   }
 
-  private List<DataSource> databases() {
-    return stores.all().stream()
-        .filter(ConsoleStores.CachedStore::isSql)
-        .map(one -> one.store().database())
-        .toList();
-  }
-
   private List<Map<String, Object>> readGroups() {
-    return databases().stream()
+    return stores.databases().stream()
         .flatMap(one -> JdbcRepair.findGroups(one).stream().map(group -> readGroup(one, group)))
         .toList();
   }
 
   private Map<String, Object> readGroup(DataSource database, GroupOfTopic group) {
     Receiver receiver = JdbcRepair.openReceiver(database, group.topic(), group.group());
-    List<Sender> senders =
-        databases().stream()
-            .flatMap(one -> JdbcRepair.findSenders(one, group.topic()).stream())
-            .toList();
+    List<Sender> senders = JdbcRepair.findSenders(stores.databases(), group.topic());
     String refusal = null;
     try {
-      RepairConditions.requireComparable(
-          GroupCopies.connectionOf(broker.getOrConnect()), receiver, senders);
+      new GroupRepair(broker.getOrConnect()::producer, receiver, senders).requireComparable();
     } catch (RepairRefused refused) {
       refusal = refused.getMessage();
       senders = List.of();

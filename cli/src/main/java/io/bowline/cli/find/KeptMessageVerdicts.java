@@ -2,8 +2,8 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.repair.GroupCopies;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.JudgedMessage;
 import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Receiver;
@@ -89,11 +89,8 @@ final class KeptMessageVerdicts {
           .forEach(sender -> senders.put(new Place.Kept(store.name, sender.outbox()), sender));
     }
     Reconciliation run =
-        Reconciliation.begin(
-            GroupCopies.connectionOf(bowline),
-            inbox.receiver,
-            List.copyOf(senders.values()),
-            Reconciliation.Options.UNATTENDED);
+        new GroupRepair(bowline::producer, inbox.receiver, List.copyOf(senders.values()))
+            .beginJudging(Reconciliation.Options.UNATTENDED);
     senders.forEach((outbox, sender) ->
         run.judgeIds(
             sender,

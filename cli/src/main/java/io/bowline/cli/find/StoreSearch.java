@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.console.Store;
+import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.dedupe.DedupeKey;

@@ -9,44 +9,42 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
-import io.bowline.gap.GapStore;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A command of {@code bowline gap}: acts on some reported gaps of a group. */
+/** A command of {@code bowline gap}: acts on some reported losses of a group. */
 abstract class GapCommand extends Subcommand.StoreCommand {
   /** The line about the JSON output in the help of each {@code gap} command. */
   static final String JSON_HELP = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
-  private String topic = "";
+  String topic = "";
 
   @Parameters(index = "2", paramLabel = "GROUP", description = "The group that reads it.")
-  private String group = "";
+  String group = "";
 
   @ArgGroup(multiplicity = "1")
-  private GapSelection gapSelection = new GapSelection();
+  private Selection selection = new Selection();
 
   @Mixin final ChangeOptions changeOptions = new ChangeOptions();
 
-  /** The options that select gaps, of which exactly one must be given. */
-  private static final class GapSelection {
-    @Option(names = "--all", required = true, description = "All reported gaps.")
+  /** The options that select gaps or messages, of which exactly one must be given. */
+  private static final class Selection {
+    @Option(names = "--all", required = true, description = "All that are reported.")
     private boolean all;
 
     @Option(
         names = "--id",
         required = true,
         paramLabel = "ID",
-        description = "The gap that bowline gaps lists with this id; may be repeated.")
+        description = "The one that is reported with this id; may be repeated.")
     private List<String> ids = new ArrayList<>();
   }
 
@@ -61,22 +59,22 @@ abstract class GapCommand extends Subcommand.StoreCommand {
     super(terminal);
   }
 
-  /** Applies an action to each chosen gap, and returns the exit status. */
-  int applyToSelectedGaps(BiFunction<GapStore, Gap, Outcome> action) {
-    return store.queryGapStore(gaps -> applyAndPrint(action, gaps));
+  /** The ids that were given; empty for all. */
+  List<String> selectedIds() {
+    return selection.all ? List.of() : selection.ids;
   }
 
-  private int applyAndPrint(BiFunction<GapStore, Gap, Outcome> action, GapStore gaps) {
+  /** Applies an action to each chosen gap, and returns the exit status. */
+  int applyToSelectedGaps(Function<Gap, Outcome> action) {
     List<Map<String, @Nullable Object>> results = new ArrayList<>();
     boolean fine = true;
     for (Gap gap :
-        ReportedGaps.chosen(gaps, topic, group, gapSelection.all ? List.of() : gapSelection.ids)) {
-      Outcome outcome = action.apply(gaps, gap);
+        store.queryGapStore(gaps -> ReportedGaps.chosen(gaps, topic, group, selectedIds()))) {
+      Outcome outcome = action.apply(gap);
       String id = ReportedGaps.id(gap);
       fine &= outcome.done;
       Map<String, @Nullable Object> result =
-          new LinkedHashMap<>(
-              CommandOutput.fields("id", id, "done", outcome.done, "detail", outcome.detail));
+          CommandOutput.fields("id", id, "done", outcome.done, "detail", outcome.detail);
       if (!outcome.keysWithNewerMessages.isEmpty()) {
         result.put("keysWithNewerMessages", outcome.keysWithNewerMessages);
       }

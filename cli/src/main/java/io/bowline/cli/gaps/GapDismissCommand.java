@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
+import io.bowline.cli.command.ReasonOption;
+import io.bowline.cli.repair.CloseGap;
+import io.bowline.cli.repair.GapAccess;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.gap.Gap;
-import io.bowline.gap.GapStore;
+import io.bowline.producer.Outcome;
+import io.bowline.repair.engine.RepairRefused;
+import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /**
  * {@code bowline gap dismiss} closes gaps whose messages were sent again, or whose loss is
@@ -17,19 +20,15 @@ import picocli.CommandLine.Option;
     description = "Closes gaps whose messages were sent again, or whose loss is accepted.",
     footer = {
       "",
-      "Running members follow within about 10 s. Exit status 1 if a gap is not open.",
+      "The ids are those of bowline gaps. Running members follow within about 10 s.",
+      "Exit status 1 if a gap is not open.",
       GapCommand.JSON_HELP,
       "",
       "  bowline gap dismiss jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --id 5e0c19aa --reason 'sent again'"
     })
 public final class GapDismissCommand extends GapCommand {
-  @Option(
-      names = "--reason",
-      required = true,
-      paramLabel = "TEXT",
-      description = "Why, for the log.")
-  private String reason = "";
+  @Mixin private final ReasonOption reasonOption = new ReasonOption();
 
   public GapDismissCommand(Terminal terminal) {
     super(terminal);
@@ -37,20 +36,19 @@ public final class GapDismissCommand extends GapCommand {
 
   @Override
   public Integer call() {
-    if (reason.isBlank()) {
-      throw new WrongUsage("--reason must not be empty");
-    }
-    return applyToSelectedGaps(this::dismissGap);
+    String reason = reasonOption.require();
+    CloseGap change = new CloseGap(new GapAccess(null, store.connector(), List.of()));
+    return applyToSelectedGaps(gap -> dismissGap(change, change.plan(gap, reason)));
   }
 
-  private Outcome dismissGap(GapStore gaps, Gap gap) {
-    boolean done =
-        changeOptions.isDryRun() || gaps.dismiss(gap, changeOptions.operatorName(), reason);
-    return new Outcome(
-        done,
-        gap
-            + (done
-                ? " " + changeOptions.verbIsOrWouldBe() + " dismissed"
-                : " has changed meanwhile"));
+  private Outcome dismissGap(CloseGap change, CloseGap.Plan plan) {
+    try {
+      if (!changeOptions.isDryRun()) {
+        change.apply(plan, changeOptions.operatorName());
+      }
+      return new Outcome(true, plan.gap() + " " + changeOptions.verbIsOrWouldBe() + " dismissed");
+    } catch (RepairRefused stale) {
+      return new Outcome(false, plan.gap() + " has changed meanwhile");
+    }
   }
 }

@@ -5,25 +5,23 @@ import io.bowline.Bowline;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.access.StoreLoginOptions;
 import io.bowline.cli.command.ChangeOptions;
+import io.bowline.cli.command.ResendReport;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.GroupCopies;
+import io.bowline.cli.repair.ResendToGroup;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
-import io.bowline.engine.Plural;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.message.engine.LostNumbers;
 import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.RepairRequest;
 import io.bowline.repair.engine.RequestedCopies;
 import io.bowline.repair.engine.ResendSelection;
-import io.bowline.repair.engine.Resender;
 import io.bowline.repair.engine.Sender;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -152,33 +150,16 @@ public final class RepairCommand extends Subcommand.BrokerCommand {
                   ? "See \"Without sent copies\" in docs/operation/runbooks.md"
                   : "To resend the others, add --partial"));
     }
-    Resender.Result result;
     try (Bowline bowline = brokerOptions.connect()) {
-      result = GroupCopies.resendRequested(bowline, request, selection, changeOptions.operator());
+      ResendToGroup change = new ResendToGroup(bowline, topic, group);
+      change.requireBroker(selection.senders(), null);
+      boolean isSent =
+          new ResendReport(output, changeOptions, change)
+              .print(
+                  change.apply(selection, changeOptions.operator()),
+                  CommandOutput.fields("unavailable", unavailable));
+      unavailable.forEach(output::printToStderr);
+      return ExitStatus.of(isSent && unavailable.isEmpty());
     }
-    long resent = changeOptions.isDryRun() ? result.planned() : result.confirmed();
-    output.printResult(
-        CommandOutput.fields(
-            "topic", topic,
-            "group", group,
-            "resent", resent,
-            "keysWithNewerMessages", result.keysWithNewerMessages(),
-            "unavailable", unavailable,
-            "dryRun", changeOptions.isDryRun()),
-        () ->
-            output.print(
-                "%s %s to group %s of %s. %s."
-                    .formatted(
-                        Plural.of(resent, "message"),
-                        changeOptions.isDryRun()
-                            ? "would be resent"
-                            : resent == 1 ? "is resent" : "are resent",
-                        group,
-                        topic,
-                        GroupCopies.describeOrder(result))));
-    unavailable.forEach(output::printToStderr);
-    Optional<String> failure = GroupCopies.describeFailure(result, changeOptions.isDryRun());
-    failure.ifPresent(output::printToStderr);
-    return ExitStatus.of(failure.isEmpty() && unavailable.isEmpty());
   }
 }

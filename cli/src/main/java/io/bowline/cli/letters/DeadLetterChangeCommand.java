@@ -2,27 +2,35 @@
 package io.bowline.cli.letters;
 
 import io.bowline.Bowline;
+import io.bowline.cli.access.LetterStoreOptions;
 import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.ChangeDeadLetters;
+import io.bowline.cli.repair.ChangeDeadLetters.Action;
+import io.bowline.cli.repair.ChangeDeadLetters.Outcome;
+import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 
-/**
- * A command that replays or discards dead letters.
- *
- * @param <R> its report
- */
-abstract class DeadLetterChangeCommand<R> extends Subcommand {
+/** A command that replays, corrects or discards dead letters. */
+abstract class DeadLetterChangeCommand extends Subcommand {
   @Mixin final DeadLetterCommandOptions deadLetterOptions;
+  @Mixin private final LetterStoreOptions store = new LetterStoreOptions();
   @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   DeadLetterChangeCommand(Terminal terminal) {
@@ -30,33 +38,37 @@ abstract class DeadLetterChangeCommand<R> extends Subcommand {
     deadLetterOptions = new DeadLetterCommandOptions(terminal, output);
   }
 
-  /** Replays or discards the selected dead letters, and passes the id of each to a listener. */
-  abstract R applyChange(ReplayBuilder selected, Consumer<String> onLetterId);
+  /** Prints an outcome, and returns whether all that was selected was changed. */
+  abstract boolean printOutcome(Outcome outcome);
 
-  abstract boolean isComplete(R report);
-
-  /** Prints a report, and returns whether all that was asked for was done. */
-  abstract boolean printAndCheckReport(R report);
+  /** Further databases in which sent copies are looked for. */
+  List<DataSource> senderDatabases() {
+    return List.of();
+  }
 
   /**
    * Runs the change, prints its report and returns the exit status.
    *
    * @param requiredIds the ids that must be found
    */
-  final int runChange(Set<String> requiredIds, UnaryOperator<ReplayBuilder> settings) {
+  final int runChange(
+      Action action, Set<String> requiredIds, UnaryOperator<ReplayBuilder> settings) {
     Set<String> missing = new LinkedHashSet<>(requiredIds);
     try (CommandStopSignal stop =
             CommandStopSignal.interruptOnCtrlC(
                 Thread.currentThread(), deadLetterOptions.timeLimit());
         Bowline bowline = deadLetterOptions.connect()) {
-      R report = applyWithProgress(bowline, settings, missing::remove);
+      Outcome outcome = runWithProgress(bowline, action, settings, missing);
       if (stop.isRequested()) {
         // Clears the interrupt, which would disturb the close.
         var _ = Thread.interrupted();
       }
-      boolean done = printAndCheckReport(report);
+      ReplayReport report = outcome.report();
+      boolean done = printOutcome(outcome);
+      done &= deadLetterOptions.checkNoLossOrReordering(report);
+      done &= deadLetterOptions.checkDoneOrWarn(report.end(), report.complete(), report.trouble());
       String absent =
-          isComplete(report)
+          report.complete()
               ? "No selected dead letter of this group has the id "
               : "The run ended before it found the id ";
       missing.forEach(id -> output.printToStderr(absent + id));
@@ -64,14 +76,37 @@ abstract class DeadLetterChangeCommand<R> extends Subcommand {
     }
   }
 
-  private R applyWithProgress(
-      Bowline bowline, UnaryOperator<ReplayBuilder> settings, Consumer<String> onLetterId) {
+  private Outcome runWithProgress(
+      Bowline bowline, Action action, UnaryOperator<ReplayBuilder> settings, Set<String> missing) {
     try (ProgressLine line = deadLetterOptions.newProgressLine()) {
       ReplayBuilder all = deadLetterOptions.newReplayBuilder(bowline, line);
       ReplayBuilder selected =
           WrongUsage.wrapIllegalArgument(
               () -> settings.apply(all.by(changeOptions.operatorName())));
-      return applyChange(changeOptions.isDryRun() ? selected.dryRun() : selected, onLetterId);
+      List<DataSource> databases = new ArrayList<>(senderDatabases());
+      deadLetterOptions
+          .openDatabase(store)
+          .ifPresent(database -> {
+            selected.recordedIn(JdbcDeadLetterRecords.in(database));
+            databases.add(database);
+          });
+      return new ChangeDeadLetters(action, databases, deadLetterOptions.timeLimit())
+          .run(
+              changeOptions.isDryRun() ? selected.dryRun() : selected,
+              entry -> missing.remove(entry.id()));
     }
+  }
+
+  /** The fields of the JSON that all changes have. */
+  final Map<String, @Nullable Object> toJson(ReplayReport report) {
+    return CommandOutput.fields(
+        "dryRun", report.dryRun(),
+        "end", report.end().name(),
+        "complete", report.complete(),
+        "unchecked",
+            deadLetterOptions.uncheckedToJson(report.end(), report.complete(), report.trouble()),
+        "comesAgain", report.comesAgain(),
+        "losses", DeadLetterCommandOptions.lossesToJson(report.losses()),
+        "trouble", output.hideSecrets(report.trouble()));
   }
 }

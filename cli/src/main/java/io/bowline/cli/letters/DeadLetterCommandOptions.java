@@ -4,6 +4,7 @@ package io.bowline.cli.letters;
 import io.bowline.Bowline;
 import io.bowline.cli.access.BrokerConnectionOptions;
 import io.bowline.cli.access.LetterStoreOptions;
+import io.bowline.cli.access.OutboxStoreOptions;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.ProgressLine;
@@ -24,10 +25,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,7 +63,9 @@ final class DeadLetterCommandOptions {
 
   @Option(
       names = "--join",
-      description = "Continues if the broker does not know GROUP, and may create GROUP.replay.")
+      description =
+          "Continues for an unknown GROUP, or messages without the headers of dead letters. It may"
+              + " create GROUP.replay.")
   private boolean joinUnknownGroup;
 
   private final Terminal terminal;
@@ -84,8 +89,14 @@ final class DeadLetterCommandOptions {
     return timeLimit;
   }
 
-  ReplayBuilder withStore(ReplayBuilder letters, LetterStoreOptions store) {
-    return store.applyTo(letters, terminal, brokerOptions.timeout());
+  Optional<DataSource> openDatabase(LetterStoreOptions store) {
+    return store.openDatabase(terminal, brokerOptions.timeout());
+  }
+
+  List<DataSource> openDatabases(OutboxStoreOptions stores) {
+    return stores.createConnectors(terminal, brokerOptions.timeout()).stream()
+        .map(one -> one.database("kept sent messages"))
+        .toList();
   }
 
   Bowline connect() {

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.letters;
 
-import io.bowline.cli.access.LetterStoreOptions;
+import io.bowline.cli.repair.ChangeDeadLetters;
+import io.bowline.cli.terminal.MessageBodyInput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -28,11 +25,7 @@ import picocli.CommandLine.Parameters;
           + " body.json"
     })
 public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
-  private static final int MAX_BODY_MIB = 16;
-
-  private final Terminal terminal;
-
-  @Mixin private final LetterStoreOptions store = new LetterStoreOptions();
+  private final MessageBodyInput input;
 
   @Parameters(index = "3", paramLabel = "ID", description = "Its message id.")
   private String id = "";
@@ -45,42 +38,16 @@ public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
 
   public DeadLetterCorrectCommand(Terminal terminal) {
     super(terminal);
-    this.terminal = terminal;
+    input = new MessageBodyInput(terminal);
   }
 
-  /**
-   * Replays the dead letter with its new body. A person has looked at this letter, so the limit of
-   * replays does not apply.
-   */
   @Override
   public Integer call() {
-    byte[] body = readNewBody();
-    return runReplay(
-        Set.of(id),
-        letters ->
-            deadLetterOptions
-                .withStore(letters, store)
-                .ids(Set.of(id))
-                .body(body)
-                .maxReplays(Integer.MAX_VALUE));
-  }
-
-  /**
-   * Reads the new body from a file or standard input. An empty body is refused, since a failed step
-   * of a pipe would otherwise erase the only copy of the body.
-   */
-  private byte[] readNewBody() {
-    try (InputStream in =
-        bodyFile.equals("-") ? terminal.in() : Files.newInputStream(Path.of(bodyFile))) {
-      byte[] body = in.readNBytes((MAX_BODY_MIB << 20) + 1);
-      if (body.length == 0 || body.length > MAX_BODY_MIB << 20) {
-        throw new WrongUsage(
-            "The body in %s is %s: give 1 byte to %d MiB"
-                .formatted(bodyFile, body.length == 0 ? "empty" : "too large", MAX_BODY_MIB));
-      }
-      return body;
-    } catch (IOException unreadable) {
-      throw new WrongUsage("The body cannot be read from %s: %s".formatted(bodyFile, unreadable));
+    byte[] body = input.readReplacement(bodyFile.equals("-") ? null : Path.of(bodyFile));
+    if (body.length == 0) { // a failed step of a script would erase the only copy of the body
+      throw new WrongUsage("The body in %s is empty: give at least 1 byte".formatted(bodyFile));
     }
+    return runReplay(
+        new ChangeDeadLetters.Correct(body), Set.of(id), letters -> letters.ids(Set.of(id)));
   }
 }

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.letters;
 
-import io.bowline.cli.access.LetterStoreOptions;
 import io.bowline.cli.command.DeadLetterFilterOptions;
+import io.bowline.cli.repair.ChangeDeadLetters;
+import io.bowline.cli.repair.ChangeDeadLetters.Outcome;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextTable;
-import io.bowline.replay.DiscardReport;
-import io.bowline.replay.ReplayBuilder;
-import java.util.function.Consumer;
+import io.bowline.replay.ReplayReport;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,9 +26,8 @@ import picocli.CommandLine.Option;
       "  bowline dead-letters discard kafka://localhost:9092 beans.dead bean-service"
           + " --cause 5f1c09a2be47"
     })
-public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand<DiscardReport> {
+public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand {
   @Mixin private final DeadLetterFilterOptions letterFilter = new DeadLetterFilterOptions();
-  @Mixin private final LetterStoreOptions store = new LetterStoreOptions();
 
   @Option(names = "--all", description = "Discards all dead letters of the group.")
   private boolean all;
@@ -42,52 +43,30 @@ public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand<Disc
   public Integer call() {
     letterFilter.validateForChange(all);
     return runChange(
+        new ChangeDeadLetters.Discard(),
         letterFilter.ids(),
-        letters ->
-            deadLetterOptions.withStore(
-                letterFilter.applyTo(all ? letters.all() : letters).limit(limit), store));
+        letters -> letterFilter.applyTo(all ? letters.all() : letters).limit(limit));
   }
 
   @Override
-  DiscardReport applyChange(ReplayBuilder selected, Consumer<String> onLetterId) {
-    return selected.discard(deadLetterOptions.timeLimit(), onLetterId);
+  boolean printOutcome(Outcome outcome) {
+    ReplayReport report = outcome.report();
+    List<String> ids = report.entries().stream().map(ReplayReport.Entry::id).toList();
+    Map<String, @Nullable Object> json = toJson(report);
+    json.putAll(CommandOutput.fields("discarded", report.replayed(), "ids", ids));
+    output.printResult(json, () -> printReport(report, ids));
+    return true;
   }
 
-  @Override
-  boolean isComplete(DiscardReport report) {
-    return report.complete();
-  }
-
-  @Override
-  boolean printAndCheckReport(DiscardReport report) {
-    output.printResult(
-        CommandOutput.fields(
-            "dryRun", report.dryRun(),
-            "discarded", report.discarded(),
-            "ids", report.ids(),
-            "comesAgain", report.comesAgain(),
-            "end", report.end().name(),
-            "complete", report.complete(),
-            "unchecked",
-                deadLetterOptions.uncheckedToJson(
-                    report.end(), report.complete(), report.trouble()),
-            "losses", DeadLetterCommandOptions.lossesToJson(report.losses()),
-            "trouble", output.hideSecrets(report.trouble())),
-        () -> printReport(report));
-    boolean intact = deadLetterOptions.checkNoLossOrWarn(report.losses());
-    return deadLetterOptions.checkDoneOrWarn(report.end(), report.complete(), report.trouble())
-        && intact;
-  }
-
-  private void printReport(DiscardReport report) {
-    if (!report.ids().isEmpty()) {
+  private void printReport(ReplayReport report, List<String> ids) {
+    if (!ids.isEmpty()) {
       TextTable table = new TextTable("ID");
-      report.ids().forEach(table::addRow);
+      ids.forEach(table::addRow);
       output.print(table);
     }
-    if (report.ids().size() < report.discarded()) {
-      output.print("Only the first %d are named.".formatted(report.ids().size()));
+    if (ids.size() < report.replayed()) {
+      output.print("Only the first %d are named.".formatted(ids.size()));
     }
-    output.print(report.discarded() + (report.dryRun() ? " would be discarded" : " discarded"));
+    output.print(report.replayed() + (report.dryRun() ? " would be discarded" : " discarded"));
   }
 }

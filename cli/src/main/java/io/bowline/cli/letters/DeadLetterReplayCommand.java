@@ -2,6 +2,7 @@
 package io.bowline.cli.letters;
 
 import io.bowline.cli.command.DeadLetterFilterOptions;
+import io.bowline.cli.repair.ChangeDeadLetters;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.replay.ReplayBuilder;
 import picocli.CommandLine.Command;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Only the group that failed handles them, unless you pass --all-groups.",
+      "It names the keys with newer messages, if --store or --outbox-store has the sent copies.",
       "Exit status 1 if a selected message was not replayed. It can be run again.",
       "",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --all"
@@ -45,6 +47,7 @@ public final class DeadLetterReplayCommand extends DeadLetterResendCommand {
   public Integer call() {
     letterFilter.validateForChange(all);
     return runReplay(
+        new ChangeDeadLetters.Replay(),
         letterFilter.ids(),
         letters ->
             letterFilter

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.letters;
 
+import io.bowline.cli.access.OutboxStoreOptions;
+import io.bowline.cli.repair.ChangeDeadLetters.Action;
+import io.bowline.cli.repair.ChangeDeadLetters.Outcome;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextTable;
@@ -8,16 +11,19 @@ import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** A command that sends dead letters back to their topics. */
-abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayReport> {
+abstract class DeadLetterResendCommand extends DeadLetterChangeCommand {
   @Option(
       names = "--only-group",
       description = "Other groups skip the replay, unless they use plain clients. The default.")
@@ -34,16 +40,20 @@ abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayRep
       description = "The topic for older letters that name only that of an earlier failure.")
   private @Nullable String fallbackTopic;
 
+  @Mixin private final OutboxStoreOptions outboxStores = new OutboxStoreOptions();
+
   DeadLetterResendCommand(Terminal terminal) {
     super(terminal);
   }
 
   /** Replays a selection to the receivers that the options name, and returns the exit status. */
-  final int runReplay(Set<String> requiredIds, UnaryOperator<ReplayBuilder> selection) {
+  final int runReplay(
+      Action action, Set<String> requiredIds, UnaryOperator<ReplayBuilder> selection) {
     if (onlyGroup && allGroups) {
       throw new WrongUsage("Give either --only-group or --all-groups");
     }
     return runChange(
+        action,
         requiredIds,
         letters -> {
           Optional.ofNullable(fallbackTopic).ifPresent(letters::toTopic);
@@ -52,29 +62,17 @@ abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayRep
   }
 
   @Override
-  final ReplayReport applyChange(ReplayBuilder selected, Consumer<String> onLetterId) {
-    return selected
-        .onResult(entry -> onLetterId.accept(entry.id()))
-        .run(deadLetterOptions.timeLimit());
+  final List<DataSource> senderDatabases() {
+    return deadLetterOptions.openDatabases(outboxStores);
   }
 
   @Override
-  final boolean isComplete(ReplayReport report) {
-    return report.complete();
-  }
-
-  @Override
-  final boolean printAndCheckReport(ReplayReport report) {
-    output.printResult(toJson(report), () -> printReport(report));
-    report.warnings().forEach(warning -> output.printToStderr("WARNING: " + warning));
-    boolean intact = deadLetterOptions.checkNoLossOrReordering(report);
-    boolean done =
-        deadLetterOptions.checkDoneOrWarn(report.end(), report.complete(), report.trouble());
-    return done && intact && !hasUnreplayedSelection(report);
-  }
-
-  private boolean hasUnreplayedSelection(ReplayReport report) {
-    return !Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
+  final boolean printOutcome(Outcome outcome) {
+    ReplayReport report = outcome.report();
+    output.printResult(toJson(outcome), () -> printReport(report));
+    Stream.concat(report.warnings().stream(), outcome.orderWarnings().stream())
+        .forEach(warning -> output.printToStderr("WARNING: " + warning));
+    return Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
         .containsAll(report.counts().keySet());
   }
 
@@ -100,35 +98,24 @@ abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayRep
                 others.isEmpty() ? "" : "; not replayed: " + others));
   }
 
-  private Map<String, @Nullable Object> toJson(ReplayReport report) {
-    return CommandOutput.fields(
-        "dryRun",
-        report.dryRun(),
-        "end",
-        report.end().name(),
-        "unchecked",
-        deadLetterOptions.uncheckedToJson(report.end(), report.complete(), report.trouble()),
-        "complete",
-        report.complete(),
-        "warnings",
-        report.warnings().stream().map(output::hideSecrets).toList(),
-        "counts",
-        DeadLetterCommandOptions.countsByFate(report),
-        "comesAgain",
-        report.comesAgain(),
-        "outOfOrder",
-        report.outOfOrder(),
-        "losses",
-        DeadLetterCommandOptions.lossesToJson(report.losses()),
-        "trouble",
-        output.hideSecrets(report.trouble()),
-        "letters",
+  private Map<String, @Nullable Object> toJson(Outcome outcome) {
+    ReplayReport report = outcome.report();
+    List<Map<String, @Nullable Object>> letters =
         report.entries().stream()
             .map(entry ->
                 CommandOutput.fields(
                     "id", entry.id(),
                     "topic", entry.topic().orElse(null),
                     "fate", entry.fate().name()))
-            .toList());
+            .toList();
+    Map<String, @Nullable Object> json = toJson(report);
+    json.putAll(
+        CommandOutput.fields(
+            "warnings", report.warnings().stream().map(output::hideSecrets).toList(),
+            "counts", DeadLetterCommandOptions.countsByFate(report),
+            "outOfOrder", report.outOfOrder(),
+            "keysWithNewerMessages", outcome.keysWithNewerMessages(),
+            "letters", letters));
+    return json;
   }
 }

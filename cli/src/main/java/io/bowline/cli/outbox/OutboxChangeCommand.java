@@ -2,7 +2,10 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.command.ChangeOptions;
-import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.ReleaseOutboxKey;
+import io.bowline.cli.repair.ReleaseOutboxKey.Action;
+import io.bowline.cli.repair.ReleaseOutboxKey.Correct;
+import io.bowline.cli.repair.ReleaseOutboxKey.Drop;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageBodyInput;
@@ -10,14 +13,12 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
 import io.bowline.message.Message;
-import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,7 +43,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       names = "--key-sequences",
       paramLabel = "SOURCE",
       description = "The source of the key numbers; by default the one that counts the key.")
-  @Nullable String keySequenceSource;
+  private @Nullable String keySequenceSource;
 
   @Mixin final ChangeOptions changeOptions = new ChangeOptions();
 
@@ -50,36 +51,34 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     super(terminal);
   }
 
-  /**
-   * Returns the parked key, and fails unless it is parked because of the message that the operator
-   * has named.
-   */
-  Parked requireParkedKey() {
-    return openRepair().refused(parseParkedKeyToken(parkedKeyToken), refusedMessageId);
-  }
-
-  OutboxStore openOutboxWithKeySequences(Parked key) {
-    return WrongUsage.wrapIllegalArgument(() -> openRepair().numberedStore(key, keySequenceSource));
-  }
-
   /** Makes the change unless this is a dry run, and returns the exit status. */
-  int applyAndPrint(Parked key, String effect, BooleanSupplier action) {
-    if (!changeOptions.isDryRun() && !action.getAsBoolean()) {
-      throw OutboxRepair.gone(refusedMessageId);
+  int release(Action action) {
+    String token = parseParkedKeyToken(parkedKeyToken);
+    ReleaseOutboxKey change = openRelease();
+    Parked key = namedOutbox().parked(token);
+    ReleaseOutboxKey.Plan plan =
+        WrongUsage.wrapIllegalArgument(() -> change.plan(key, action, keySequenceSource));
+    if (!changeOptions.isDryRun()) {
+      change.apply(plan, changeOptions.operatorName());
     }
+    Message corrected = plan.corrected();
+    String effect =
+        corrected == null
+            ? "dropped"
+            : "corrected to %s and the headers %s"
+                .formatted(
+                    Plural.of(corrected.body().length, "byte"), corrected.headers().keySet());
     output.printResult(
         CommandOutput.fields(
-            "outbox",
-            outboxName,
-            "messageId",
-            refusedMessageId,
-            "dryRun",
-            changeOptions.isDryRun()),
+            "outbox", outboxName,
+            "messageId", refusedMessageId,
+            "dryRun", changeOptions.isDryRun()),
         () ->
             output.print(
                 "Message %s to %s %s %s, and its key released"
                     .formatted(
                         refusedMessageId, key.topic(), changeOptions.verbIsOrWouldBe(), effect)));
+    changeOptions.printOutcome(output, () -> change.awaitOutcome(List.of(token)));
     return ExitStatus.OK;
   }
 
@@ -105,12 +104,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() {
-      Parked key = requireParkedKey();
-      OutboxStore outbox = openOutboxWithKeySequences(key);
-      return applyAndPrint(
-          key,
-          "dropped",
-          () -> outbox.drop(key.token(), refusedMessageId, changeOptions.operatorName()));
+      return release(new Drop(refusedMessageId));
     }
   }
 
@@ -159,26 +153,11 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       if (bodyFile == null && headers.isEmpty() && headersToRemove.isEmpty()) {
         throw new WrongUsage("Say what to change: --file, --header or --without-header");
       }
-      Parked key = requireParkedKey();
-      OutboxStore outbox = openOutboxWithKeySequences(key);
-      Message corrected = applyCorrections(openRepair().messages(key).withId(refusedMessageId));
-      String effect =
-          "corrected to %s and the headers %s"
-              .formatted(Plural.of(corrected.body().length, "byte"), corrected.headers().keySet());
-      return applyAndPrint(
-          key, effect, () -> outbox.correct(key.token(), corrected, changeOptions.operatorName()));
-    }
-
-    private Message applyCorrections(Message old) {
-      if (!old.headers().keySet().containsAll(headersToRemove)) {
-        throw new WrongUsage("--without-header must be among " + old.headers().keySet());
-      }
-      Message next =
-          WrongUsage.wrapIllegalArgument(
-              () -> old.withoutHeaders(headersToRemove::contains).headers(headers));
-      return bodyFile == null
-          ? next
-          : next.body(input.readReplacement(bodyFile.toString().equals("-") ? null : bodyFile));
+      byte[] body =
+          bodyFile == null
+              ? null
+              : input.readReplacement(bodyFile.toString().equals("-") ? null : bodyFile);
+      return release(new Correct(refusedMessageId, body, headers, headersToRemove));
     }
   }
 }

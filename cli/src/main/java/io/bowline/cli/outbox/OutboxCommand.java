@@ -2,7 +2,8 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.NamedOutbox;
+import io.bowline.cli.repair.ReleaseOutboxKey;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
@@ -23,23 +24,26 @@ abstract class OutboxCommand extends Subcommand.StoreCommand {
       description = "The name of the outbox; for a tenant also as in shop/north.")
   String outboxName = "";
 
-  private @Nullable OutboxRepair repair;
+  private @Nullable NamedOutbox outbox;
 
   OutboxCommand(Terminal terminal) {
     super(terminal);
   }
 
-  OutboxRepair openRepair() {
-    if (repair == null) {
-      repair =
-          WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(store.outboxes(), outboxName));
+  NamedOutbox namedOutbox() {
+    if (outbox == null) {
+      outbox = WrongUsage.wrapIllegalArgument(() -> NamedOutbox.find(store.outboxes(), outboxName));
     }
-    return repair;
+    return outbox;
+  }
+
+  ReleaseOutboxKey openRelease() {
+    return new ReleaseOutboxKey(namedOutbox(), "--key-sequences");
   }
 
   /** The name under which the database has the outbox, which lacks a tenant. */
   String storedName() {
-    return openRepair().name();
+    return namedOutbox().name();
   }
 
   /** Opens the outbox with its scheduled messages, which may not exist. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.repair.OutboxRelays;
-import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
@@ -68,7 +68,7 @@ public final class OutboxListCommand extends OutboxCommand {
     } else if (known) {
       printOutbox(pending, parked, relays);
     } else {
-      output.print(OutboxRepair.unknown(outboxName));
+      output.print(NamedOutbox.unknown(outboxName));
     }
     output.printUnchecked(relays.unchecked());
     return ExitStatus.of(known && pending.parked() == 0);

@@ -54,7 +54,7 @@ public final class OutboxParkCommand extends OutboxCommand {
     if (topic.isBlank() || reason.isBlank()) {
       throw new WrongUsage("The topic and the reason must not be empty");
     }
-    OutboxStore outbox = openRepair().store();
+    OutboxStore outbox = namedOutbox().store();
     Outboxes outboxes = store.outboxes();
     String token = outboxes.parkedKeyToken(storedName(), topic, key);
     boolean parked =

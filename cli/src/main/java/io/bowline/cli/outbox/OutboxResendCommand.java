@@ -4,22 +4,21 @@ package io.bowline.cli.outbox;
 import io.bowline.Bowline;
 import io.bowline.cli.access.ResendBrokerOptions;
 import io.bowline.cli.command.ChangeOptions;
-import io.bowline.cli.repair.GroupCopies;
+import io.bowline.cli.command.ResendReport;
+import io.bowline.cli.repair.ResendToGroup;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
-import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
-import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.ResendSelection;
 import io.bowline.repair.engine.Sender;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -86,7 +85,7 @@ public final class OutboxResendCommand extends OutboxCommand {
     }
     broker.requireOneWay();
     DataSource database = store.connector().pooledDatabase("kept sent messages");
-    var _ = openRepair().store(); // fails for a misspelt outbox
+    var _ = namedOutbox().store(); // fails for a misspelt outbox
     OutboxLedger kept = JdbcOutbox.in(database, storedName()).sent();
     int status = group == null ? resendToAll(kept, end) : backfill(database, group, end);
     if (kept.ids(topic, Instant.EPOCH, since.instant(), 1).isEmpty()) {
@@ -99,56 +98,46 @@ public final class OutboxResendCommand extends OutboxCommand {
 
   private int resendToAll(OutboxLedger kept, Instant end) {
     List<String> ids = findIds(kept, end);
-    int resent = changeOptions.isDryRun() ? ids.size() : resend(kept, ids);
-    print(
-        resent,
-        null,
-        "%s %s to every group of %s, when a relay runs."
-            .formatted(
-                Plural.of(resent, "message"),
-                changeOptions.isDryRun() ? "would be resent" : "will be resent",
-                topic));
+    int resent =
+        changeOptions.isDryRun()
+            ? ids.size()
+            : namedOutbox().resendToAllGroups(topic, ids, changeOptions.operatorName());
+    output.printResult(
+        CommandOutput.fields(
+            "outbox",
+            outboxName,
+            "topic",
+            topic,
+            "group",
+            null,
+            "resent",
+            resent,
+            "keysWithNewerMessages",
+            null,
+            "dryRun",
+            changeOptions.isDryRun()),
+        () ->
+            output.print(
+                "%s to every group of %s, when a relay runs."
+                    .formatted(changeOptions.describeMessages(resent, "resent"), topic)));
     return ExitStatus.OK;
   }
 
   private int backfill(DataSource database, String toGroup, Instant end) {
-    boolean dryRun = changeOptions.isDryRun();
     Sender sender = JdbcRepair.openSender(database, storedName(), topic);
-    Resender.Result result;
     try (Bowline bowline = store.connect(broker)) {
-      result =
-          GroupCopies.open(bowline, sender, topic, toGroup, null, database)
-              .backfill(since.instant(), end, changeOptions.operator());
+      ResendToGroup change = new ResendToGroup(bowline, topic, toGroup);
+      change.requireHarmless(sender, null, List.of(database));
+      ResendSelection plan = change.plan(sender, since.instant(), end);
+      if (plan.size() == 0) {
+        throw nothingKept();
+      }
+      return ExitStatus.of(
+          new ResendReport(output, changeOptions, change)
+              .print(
+                  change.apply(plan, changeOptions.operator()),
+                  CommandOutput.fields("outbox", outboxName)));
     }
-    if (result.planned() == 0) {
-      throw nothingKept();
-    }
-    long resent = dryRun ? result.planned() : result.confirmed();
-    print(
-        resent,
-        result.keysWithNewerMessages(),
-        "%s %s to group %s of %s. %s."
-            .formatted(
-                Plural.of(resent, "message"),
-                dryRun ? "would be resent" : resent == 1 ? "is resent" : "are resent",
-                toGroup,
-                topic,
-                GroupCopies.describeOrder(result)));
-    Optional<String> failure = GroupCopies.describeFailure(result, dryRun);
-    failure.ifPresent(output::printToStderr);
-    return ExitStatus.of(failure.isEmpty());
-  }
-
-  private void print(long resent, @Nullable List<String> keysWithNewerMessages, String text) {
-    output.printResult(
-        CommandOutput.fields(
-            "outbox", outboxName,
-            "topic", topic,
-            "group", group,
-            "resent", resent,
-            "keysWithNewerMessages", keysWithNewerMessages,
-            "dryRun", changeOptions.isDryRun()),
-        () -> output.print(text));
   }
 
   private IllegalStateException nothingKept() {
@@ -182,22 +171,5 @@ public final class OutboxResendCommand extends OutboxCommand {
               .formatted(MAX_MESSAGES));
     }
     return ids;
-  }
-
-  private int resend(OutboxLedger kept, List<String> ids) {
-    int resent = 0;
-    try {
-      for (int first = 0; first < ids.size(); first += OutboxLedger.MOST_AT_ONCE) {
-        int last = Math.min(ids.size(), first + OutboxLedger.MOST_AT_ONCE);
-        resent += kept.resend(topic, ids.subList(first, last)).resent().size();
-      }
-      return resent;
-    } finally {
-      changeOptions
-          .operator()
-          .log(
-              "resent %s of topic %s since %s from outbox %s"
-                  .formatted(Plural.of(resent, "message"), topic, since.instant(), outboxName));
-    }
   }
 }

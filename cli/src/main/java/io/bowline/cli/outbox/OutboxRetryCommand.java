@@ -2,12 +2,14 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.command.ChangeOptions;
+import io.bowline.cli.repair.ReleaseOutboxKey;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
+import io.bowline.repair.engine.RepairRefused;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +71,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
         keySelection.tokens == null
             ? List.of()
             : keySelection.tokens.stream().map(OutboxCommand::parseParkedKeyToken).toList();
-    OutboxStore outbox = openRepair().store();
+    OutboxStore outbox = namedOutbox().store();
     List<Parked> all = keySelection.all ? outbox.parked(MAX_PARKED_KEYS_READ + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {
@@ -82,8 +84,8 @@ public final class OutboxRetryCommand extends OutboxCommand {
     Set<String> released =
         keySequenceSource != null
             ? Set.of()
-            : openRepair()
-                .retryWithoutRenumbering(
+            : openRelease()
+                .retryUnnumbered(
                     listed.stream().filter(one -> !one.held()).toList(), changeOptions.operator());
     for (Parked one : listed) {
       if (one.held()) {
@@ -111,6 +113,10 @@ public final class OutboxRetryCommand extends OutboxCommand {
             "tokens",
             done),
         () -> printResults(done));
+    List<String> retried = done.keySet().stream().filter(done::get).toList();
+    if (!retried.isEmpty()) {
+      changeOptions.printOutcome(output, () -> openRelease().awaitOutcome(retried));
+    }
     return ExitStatus.of(fine);
   }
 
@@ -125,7 +131,17 @@ public final class OutboxRetryCommand extends OutboxCommand {
   }
 
   private boolean retryKey(Parked key) {
-    return WrongUsage.wrapIllegalArgument(
-        () -> openRepair().retry(key, keySequenceSource, changeOptions.operator()));
+    ReleaseOutboxKey change = openRelease();
+    ReleaseOutboxKey.Plan plan =
+        WrongUsage.wrapIllegalArgument(
+            () -> change.plan(key, new ReleaseOutboxKey.Retry(), keySequenceSource));
+    try {
+      if (!changeOptions.isDryRun()) {
+        change.apply(plan, changeOptions.operatorName());
+      }
+      return true;
+    } catch (RepairRefused releasedMeanwhile) {
+      return false;
+    }
   }
 }

@@ -56,7 +56,7 @@ public final class OutboxShowCommand extends OutboxCommand {
   @Override
   public Integer call() {
     WrongUsage.requireWithin("--limit", limit, 1, MAX_PARKED_KEYS_READ);
-    Parked key = openRepair().parked(parseParkedKeyToken(parkedKeyToken));
+    Parked key = namedOutbox().parked(parseParkedKeyToken(parkedKeyToken));
     List<OutboxRow> rows = openOutbox().parkedRows(key.token(), limit + 1, MAX_TOTAL_BODY_BYTES);
     long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
     boolean complete = rows.size() <= limit && size < MAX_TOTAL_BODY_BYTES;

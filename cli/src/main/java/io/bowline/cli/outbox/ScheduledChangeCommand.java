@@ -2,7 +2,7 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.command.ChangeOptions;
-import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
@@ -41,7 +41,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     boolean changed =
         outbox.inTransaction(connection -> changeInTransaction(outbox, connection, due));
     if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(storedName())) {
-      output.printToStderr(OutboxRepair.unknown(outboxName));
+      output.printToStderr(NamedOutbox.unknown(outboxName));
     }
     String effect = due == null ? "cancelled" : "due at " + due;
     if (changed) {

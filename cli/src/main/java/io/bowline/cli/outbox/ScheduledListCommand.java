@@ -3,8 +3,8 @@ package io.bowline.cli.outbox;
 
 import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.repair.OutboxRelays;
-import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
@@ -78,7 +78,7 @@ public final class ScheduledListCommand extends OutboxCommand {
         () ->
             printScheduled(
                 first,
-                known ? summary : OutboxRepair.unknown(outboxName),
+                known ? summary : NamedOutbox.unknown(outboxName),
                 fine ? colourIfFine : CommandOutput.Colour.RED));
     output.printUnchecked(relays.unchecked());
     return ExitStatus.of(fine);

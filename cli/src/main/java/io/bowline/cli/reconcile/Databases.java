@@ -4,9 +4,9 @@ package io.bowline.cli.reconcile;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.console.Store;
-import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.repair.SqlOutboxes;
+import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
@@ -82,7 +82,7 @@ final class Databases implements AutoCloseable {
       SqlOutboxes outboxes = new SqlOutboxes(database);
       try {
         String name =
-            WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(outboxes, shownName)).name();
+            WrongUsage.wrapIllegalArgument(() -> NamedOutbox.find(outboxes, shownName)).name();
         if (outboxes.has(name)) {
           addUnlessKnown(found, JdbcRepair.openSender(database, name, topic));
         }
@@ -94,7 +94,7 @@ final class Databases implements AutoCloseable {
     }
     if (found.isEmpty()) {
       throw new RepairRefused(
-          OutboxRepair.unknown(shownName)
+          NamedOutbox.unknown(shownName)
               + ". If the sender has a database of its own, name it by --outbox-store");
     }
     return found;

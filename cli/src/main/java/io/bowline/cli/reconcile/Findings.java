@@ -5,6 +5,7 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.gap.Gap;
 import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.JudgedMessage;
 import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Receiver;
@@ -27,6 +28,7 @@ final class Findings {
   /** The most messages of one verdict that are listed. All are counted. */
   static final int MAX_LISTED = 20_000;
 
+  final GroupRepair repair;
   final String topic;
   final String group;
   final ReconcileRequest request;
@@ -56,7 +58,9 @@ final class Findings {
   private final Map<MessageVerdict, List<JudgedMessage>> listed =
       new EnumMap<>(MessageVerdict.class);
 
-  Findings(Receiver receiver, ReconcileRequest request) {
+  Findings(GroupRepair repair, ReconcileRequest request) {
+    Receiver receiver = repair.receiver();
+    this.repair = repair;
     this.topic = receiver.topic();
     this.group = receiver.group();
     this.request = request;

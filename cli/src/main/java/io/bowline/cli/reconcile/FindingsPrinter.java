@@ -4,7 +4,6 @@ package io.bowline.cli.reconcile;
 import static io.bowline.cli.terminal.CommandOutput.fields;
 
 import io.bowline.cli.reconcile.NextSteps.Step;
-import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.TextTable;
@@ -158,9 +157,7 @@ final class FindingsPrinter {
               .formatted(result.confirmed(), Plural.of(result.planned(), "message"), group));
     }
     if (result.planned() > 0) {
-      output.print(
-          GroupCopies.describeOrder(result)
-              + (result.keysWithNewerMessages().isEmpty() ? "." : "; --json lists them."));
+      output.print(result.describeOrder() + ".");
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.cli.reconcile;
 
 import io.bowline.engine.Plural;
 import io.bowline.repair.engine.Effects.Effect;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.JudgedMessage;
 import io.bowline.repair.engine.LogPositions;
 import io.bowline.repair.engine.MessageVerdict;
@@ -12,10 +13,8 @@ import io.bowline.repair.engine.Reconciliation;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.Sender;
-import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,36 +33,26 @@ final class GroupComparison {
 
   private record Span(long since, long until) {}
 
-  private GroupComparison(Receiver receiver, ReconcileRequest request, Reconciliation run) {
-    this.receiver = receiver;
+  private GroupComparison(GroupRepair repair, ReconcileRequest request, Reconciliation run) {
+    this.receiver = repair.receiver();
     this.request = request;
     this.run = run;
-    this.findings = new Findings(receiver, request);
+    this.findings = new Findings(repair, request);
   }
 
   /**
    * Compares, and changes nothing.
    *
    * @param chosen the outboxes whose spans are checked; none to check only gaps and dead letters
-   * @param others further outboxes of the topic, which may include those
    * @throws RepairRefused if nothing can be concluded
    */
   static Findings compare(
-      Connected broker,
-      Receiver receiver,
-      List<Sender> chosen,
-      List<Sender> others,
-      ReconcileRequest request,
-      Progress progress) {
+      GroupRepair repair, List<Sender> chosen, ReconcileRequest request, Progress progress) {
     chosen.forEach(RepairConditions::requireKeptMessages);
-    List<Sender> all = new ArrayList<>(chosen);
-    others.forEach(other -> Databases.addUnlessKnown(all, other));
+    LogPositions positions = repair.senders().isEmpty() ? new LogPositions() : null;
     Reconciliation.Options options =
-        new Reconciliation.Options(
-            true, request.resendsPassed(), progress, all.isEmpty() ? new LogPositions() : null);
-    GroupComparison comparison =
-        new GroupComparison(
-            receiver, request, Reconciliation.begin(broker, receiver, all, options));
+        new Reconciliation.Options(true, request.resendsPassed(), progress, positions);
+    GroupComparison comparison = new GroupComparison(repair, request, repair.beginJudging(options));
     chosen.forEach(comparison::compareSpan);
     comparison.compareGapsAndLetters();
     return comparison.findings;

@@ -6,7 +6,6 @@ import io.bowline.cli.access.OutboxStoreOptions;
 import io.bowline.cli.access.StoreLoginOptions;
 import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.terminal.CommandExceptionHandler;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
@@ -14,11 +13,11 @@ import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
-import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.jdbc.engine.repair.JdbcRepair.GroupOfTopic;
 import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.RepairConditions;
 import io.bowline.repair.engine.RepairRefused;
@@ -204,7 +203,7 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     }
     Findings findings = compare(bowline, receiver, chosen, found, sources, progress);
     Optional<Resender.Result> resent =
-        resend ? Optional.of(resend(bowline, findings, progress)) : Optional.empty();
+        resend ? Optional.of(resend(findings, progress)) : Optional.empty();
     progress.erase();
     print(findings, resent);
     return resent
@@ -326,28 +325,23 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
       List<Sender> others,
       List<SeenSource> sources,
       ProgressLine progress) {
-    Findings findings =
-        GroupComparison.compare(
-            GroupCopies.connectionOf(bowline),
-            receiver,
-            chosen,
-            others,
-            newRequest(),
-            progress::show);
+    List<Sender> all = new ArrayList<>(chosen);
+    others.forEach(other -> Databases.addUnlessKnown(all, other));
+    GroupRepair repair = new GroupRepair(bowline::producer, receiver, all);
+    Findings findings = GroupComparison.compare(repair, chosen, newRequest(), progress::show);
     findings.sources.addAll(sources);
     findings.isSpanIncomplete |= outboxName == null && hasAny(sources, Comparison.NONE_OF_RELAY);
     if (!changeOptions.isDryRun()) {
-      closeSettledGaps(receiver, findings);
+      closeSettledGaps(findings);
     }
     return findings;
   }
 
-  private void closeSettledGaps(Receiver receiver, Findings findings) {
+  private void closeSettledGaps(Findings findings) {
     try {
       for (CheckedGap checked : findings.gaps) {
-        if (checked.closeIfSettled(receiver.gaps())) {
+        if (findings.repair.closeIfSettled(checked, changeOptions.operatorName())) {
           findings.closedGaps.add(checked.gap());
-          changeOptions.operator().log("closed " + checked.gap() + ": nothing of it is lacking");
         }
       }
     } catch (JdbcStoreException failure) {
@@ -358,25 +352,10 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     }
   }
 
-  private Resender.Result resend(Bowline bowline, Findings findings, ProgressLine progress) {
-    if (changeOptions.isDryRun()) {
-      return Resender.dryRun(findings.toResend);
-    }
-    Resender.Result result =
-        Resender.resend(
-            bowline::producer, findings.topic, findings.group, findings.toResend, progress::show);
-    if (result.planned() > 0) {
-      changeOptions
-          .operator()
-          .log(
-              "resent %s of outbox %s to group %s of %s"
-                  .formatted(
-                      Plural.of(result.confirmed(), "message"),
-                      String.join(", ", findings.outboxes),
-                      findings.group,
-                      findings.topic));
-    }
-    return result;
+  private Resender.Result resend(Findings findings, ProgressLine progress) {
+    return changeOptions.isDryRun()
+        ? Resender.dryRun(findings.toResend)
+        : findings.repair.resend(findings.toResend, progress::show, changeOptions.operatorName());
   }
 
   private void print(Findings findings, Optional<Resender.Result> resent) {

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
-import io.bowline.cli.terminal.CommandExceptionHandler;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.engine.Plural;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -65,24 +62,5 @@ public record GroupGapSnapshot(
               "they were sent before the group began to check their numbers"));
     }
     return all;
-  }
-
-  /**
-   * Records that the messages of a gap were just sent again.
-   *
-   * @return a warning if that failed
-   */
-  public static Optional<String> recordResendOrReturnWarning(GapStore store, Gap gap) {
-    String why = "another resend was recorded at the same moment";
-    try {
-      if (GapResendHistory.tryRecordResend(store, gap, Clock.systemUTC().instant())) {
-        return Optional.empty();
-      }
-    } catch (RuntimeException failure) {
-      CommandExceptionHandler.logStackTrace(failure);
-      why = String.valueOf(failure.getMessage());
-    }
-    return Optional.of(
-        "The gap store has not recorded this, so the gap still looks untouched: " + why);
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.repair.engine.RepairRefused;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -46,12 +47,12 @@ public final class ReportedGaps {
   /**
    * Returns the reported gaps with these ids, or all if no id is given.
    *
-   * @throws IllegalStateException if a name or an id is unknown
+   * @throws RepairRefused if a name or an id is unknown
    */
   public static List<Gap> chosen(GapStore gaps, String topic, String group, List<String> ids) {
     List<Gap> open = gaps.gaps(topic, group);
     if (open.isEmpty() && gaps.read(topic, group).isEmpty()) {
-      throw new IllegalStateException(unknown(topic, group));
+      throw new RepairRefused(unknown(topic, group));
     }
     List<Gap> chosen =
         open.stream()
@@ -61,7 +62,7 @@ public final class ReportedGaps {
     Set<String> unknown = new TreeSet<>(ids);
     chosen.forEach(gap -> unknown.remove(id(gap)));
     if (!unknown.isEmpty()) {
-      throw new IllegalStateException(
+      throw new RepairRefused(
           "No reported gap has the id %s: it is closed, only suspected, or has changed. See bowline gaps"
               .formatted(String.join(", ", unknown)));
     }

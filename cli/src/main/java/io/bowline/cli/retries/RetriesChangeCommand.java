@@ -2,8 +2,9 @@
 package io.bowline.cli.retries;
 
 import io.bowline.cli.command.ChangeOptions;
-import io.bowline.cli.repair.KeyRepair;
-import io.bowline.cli.repair.KeyRepair.Outcome;
+import io.bowline.cli.repair.ChangeStoredKeys;
+import io.bowline.cli.repair.ChangeStoredKeys.Action;
+import io.bowline.cli.repair.ChangeStoredKeys.Step;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.ExitStatus;
@@ -25,45 +26,43 @@ abstract class RetriesChangeCommand extends RetriesCommand.SingleGroupCommand {
     super(terminal);
   }
 
-  KeyRepair newKeyRepair(StoredKeys keys) {
-    return new KeyRepair(keys, topic, group, changeOptions.operator(), this::describeAbsentKey);
-  }
-
-  /** Prints why a key was not changed, or else, unless the output is JSON, how it was changed. */
-  Outcome printOutcome(Outcome outcome) {
-    if (outcome.refusal() != null) {
-      output.printToStderr(outcome.refusal());
-    } else if (!output.isJson()) {
-      output.print(
-          "Key %s %s %s"
-              .formatted(outcome.key(), changeOptions.verbIsOrWouldBe(), outcome.effect()));
-    }
-    return outcome;
-  }
-
   /**
-   * Prints the outcomes if the output is JSON, and returns the exit status.
+   * Makes the change unless this is a dry run, and returns the exit status.
    *
-   * @param complete whether they cover all keys that were asked for
+   * @param complete whether these are all keys that were asked for
    */
-  int reportOutcomes(List<Outcome> outcomes, boolean complete) {
-    if (output.isJson()) {
-      output.printJsonDocument(
-          CommandOutput.fields(
-              "topic",
-              topic,
-              "group",
-              group,
-              "dryRun",
-              changeOptions.isDryRun(),
-              "complete",
-              complete,
-              "keys",
-              outcomes.stream()
-                  .map(one -> CommandOutput.fields("key", one.key(), "refusal", one.refusal()))
-                  .toList()));
+  int changeKeys(StoredKeys keys, Action action, List<String> names, boolean complete) {
+    ChangeStoredKeys change = new ChangeStoredKeys(keys, topic, group);
+    ChangeStoredKeys.Plan plan = change.plan(action, names.stream().distinct().toList());
+    List<Step> steps =
+        changeOptions.isDryRun() ? plan.steps() : change.apply(plan, changeOptions.operatorName());
+    List<Step> changed = steps.stream().filter(step -> step.refusal() == null).toList();
+    for (Step step : steps) {
+      if (step.refusal() != null) {
+        output.printToStderr(
+            step.refusal()
+                + (step.found() == null ? EscapedArgumentOption.ESCAPED_OPTION_HINT : ""));
+      }
     }
-    return ExitStatus.of(complete && outcomes.stream().allMatch(one -> one.refusal() == null));
+    output.printResult(
+        CommandOutput.fields(
+            "topic", topic,
+            "group", group,
+            "dryRun", changeOptions.isDryRun(),
+            "complete", complete,
+            "keys",
+                steps.stream()
+                    .map(one -> CommandOutput.fields("key", one.key(), "refusal", one.refusal()))
+                    .toList()),
+        () ->
+            changed.forEach(step ->
+                output.print(
+                    "Key %s %s %s"
+                        .formatted(step.key(), changeOptions.verbIsOrWouldBe(), plan.effect()))));
+    if (!changed.isEmpty()) {
+      changeOptions.printOutcome(output, () -> change.awaitOutcome(action, changed));
+    }
+    return ExitStatus.of(complete && changed.size() == steps.size());
   }
 
   /** A command that changes the first message of a parked key. */
@@ -84,16 +83,12 @@ abstract class RetriesChangeCommand extends RetriesCommand.SingleGroupCommand {
       super(terminal);
     }
 
-    String key() {
-      return escapes.unescape(key);
-    }
-
     String id() {
       return escapes.unescape(id);
     }
 
-    int reportOutcome(Outcome outcome) {
-      return reportOutcomes(List.of(printOutcome(outcome)), true);
+    int changeKey(StoredKeys keys, Action action) {
+      return changeKeys(keys, action, List.of(escapes.unescape(key)), true);
     }
   }
 }

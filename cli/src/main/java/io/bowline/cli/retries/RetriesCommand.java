@@ -3,7 +3,6 @@ package io.bowline.cli.retries;
 
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.CommandOutput;
-import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
@@ -42,12 +41,6 @@ abstract class RetriesCommand extends Subcommand.StoreCommand {
       RetryStore retries = store.openRetryStore();
       requireKnownGroups(retries, List.of(group));
       return retries.keys(topic, group);
-    }
-
-    /** Says that a key has nothing in the store. */
-    String describeAbsentKey(String key) {
-      return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
-          + EscapedArgumentOption.ESCAPED_OPTION_HINT;
     }
   }
 

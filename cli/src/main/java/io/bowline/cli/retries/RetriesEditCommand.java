@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.repair.KeyRepair;
+import io.bowline.cli.repair.ChangeStoredKeys;
 import io.bowline.cli.terminal.MessageBodyInput;
 import io.bowline.cli.terminal.Terminal;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ public final class RetriesEditCommand extends RetriesChangeCommand.FirstMessageC
 
   @Override
   public Integer call() {
-    KeyRepair repair = newKeyRepair(openStoredKeys());
-    return reportOutcome(repair.edit(key(), id(), input.readReplacement(bodyFile)));
+    return changeKey(
+        openStoredKeys(), new ChangeStoredKeys.Edit(id(), input.readReplacement(bodyFile)));
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.repair.KeyRepair.Outcome;
+import io.bowline.cli.repair.ChangeStoredKeys.Retry;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
@@ -72,12 +72,10 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
     requireValidLimit(most);
     StoredKeys keys = openStoredKeys();
     if (!keySelection.all) {
-      return reportOutcomes(
-          retryKeys(keys, keySelection.keys.stream().map(escapes::unescape).toList()), true);
+      return changeKeys(
+          keys, new Retry(), keySelection.keys.stream().map(escapes::unescape).toList(), true);
     }
     List<StoredKey> parked = keys.parked(most + 1);
-    List<Outcome> outcomes =
-        retryKeys(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
     if (parked.size() > most) {
       output.printToStderr(
           "More than %s parked: repeat the command for the others"
@@ -85,12 +83,7 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
     } else if (parked.isEmpty()) {
       output.printToStderr("No key is parked. A waiting key is retried by its --key");
     }
-    return reportOutcomes(outcomes, parked.size() <= most);
-  }
-
-  private List<Outcome> retryKeys(StoredKeys keys, List<String> names) {
-    return newKeyRepair(keys).retryAll(names.stream().distinct().toList()).stream()
-        .map(this::printOutcome)
-        .toList();
+    List<String> names = parked.stream().limit(most).flatMap(one -> one.key().stream()).toList();
+    return changeKeys(keys, new Retry(), names, parked.size() <= most);
   }
 }

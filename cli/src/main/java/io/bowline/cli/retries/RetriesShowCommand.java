@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
+import io.bowline.cli.repair.ChangeStoredKeys;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.EscapedArgumentOption;
@@ -81,7 +82,10 @@ public final class RetriesShowCommand extends RetriesCommand.SingleGroupCommand 
     Optional<StoredKey> state = keys.find(key);
     List<StoredMessage> found = keys.messages(key, limit + 1);
     if (state.isEmpty() || found.isEmpty()) {
-      throw new IllegalStateException(CommandOutput.escapeControls(describeAbsentKey(key)));
+      throw new IllegalStateException(
+          CommandOutput.escapeControls(
+              ChangeStoredKeys.describeAbsentKey(key, topic, group)
+                  + EscapedArgumentOption.ESCAPED_OPTION_HINT));
     }
     boolean complete = found.size() <= limit;
     List<StoredMessage> shown = complete ? found : found.subList(0, limit);

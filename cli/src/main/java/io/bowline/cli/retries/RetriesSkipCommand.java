@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
+import io.bowline.cli.repair.ChangeStoredKeys;
 import io.bowline.cli.terminal.Terminal;
 import picocli.CommandLine.Command;
 
@@ -28,6 +29,6 @@ public final class RetriesSkipCommand extends RetriesChangeCommand.FirstMessageC
 
   @Override
   public Integer call() {
-    return reportOutcome(newKeyRepair(openStoredKeys()).skip(key(), id()));
+    return changeKey(openStoredKeys(), new ChangeStoredKeys.Skip(id()));
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.cli.tables;
 
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.NamedOutbox;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
@@ -46,8 +46,7 @@ public final class RemoveSentCommand extends Subcommand.StoreCommand {
   public Integer call() {
     DataSource database = store.database("kept sent messages");
     String name =
-        WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(store.outboxes(), outboxName))
-            .name();
+        WrongUsage.wrapIllegalArgument(() -> NamedOutbox.find(store.outboxes(), outboxName)).name();
     JdbcOutbox outbox = JdbcOutbox.in(database, name);
     StoreTableAdmin tables = new StoreTableAdmin(database);
     List<RowSummary> kept = tables.summarizeSent(name);

@@ -336,13 +336,13 @@ final class ConsoleTest {
         Answer stale = console.submit(retry, "").says("Retry 2 messages?");
         assertTrue(group.keys.skip("anna", "anna-1"));
         awaitParked(group, key -> key.messageId().equals("anna-2"));
-        console.confirm(stale).says("The change failed", "waits for another message");
+        console.confirm(stale).says("Nothing was changed", "waits for another message");
 
         stale = console.submit(retry, "").says("Retry 1 message?");
         group.reason = "another reason";
         assertTrue(group.keys.retry("anna"));
         awaitParked(group, key -> key.reason().contains("another reason"));
-        console.confirm(stale).says("The change failed", "was tried again");
+        console.confirm(stale).says("Nothing was changed", "was tried again");
         assertEquals(List.of(), log.all());
       }
     }

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.cli.TravellingOrders;
 import io.bowline.cli.find.Place.State;
 import io.bowline.cli.find.TimeRange;
+import io.bowline.cli.repair.Store;
 import io.bowline.gap.GapStore;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import io.micrometer.observation.transport.Kind;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -70,8 +72,8 @@ final class FirstDeadLetterIT {
     }
 
     @Override
-    public boolean isDatabase() {
-      return true;
+    public Kind kind() {
+      return Kind.SQL;
     }
 
     @Override

@@ -25,6 +25,9 @@ public final class GapResendHistory {
   /** Precedes the name of the group, to form the name under which resends are stored. */
   private static final String GROUP_PREFIX = "bowline-resent:";
 
+  /** A claim of the lane for another gap makes a save fail. */
+  private static final int MAX_ATTEMPTS = 5;
+
   private final Map<Integer, List<ChainState>> chainsByLane;
 
   private GapResendHistory(Map<Integer, List<ChainState>> chainsByLane) {
@@ -35,12 +38,29 @@ public final class GapResendHistory {
     return new GapResendHistory(store.read(topic, GROUP_PREFIX + group));
   }
 
+  /**
+   * A resend of a gap.
+   *
+   * @param isComplete whether it has sent all messages; false while it runs
+   */
+  public record Resend(Instant at, boolean isComplete) {}
+
+  /** The last resend of this gap; empty if there was none. */
+  public Optional<Resend> findLastResend(Gap gap) {
+    return findLast(
+        resentRangesOfChain(chainsByLane.getOrDefault(gap.lane(), List.of()), gap), gap);
+  }
+
   /** When all messages of this gap were last sent again; empty if they were not. */
   public Optional<Instant> lastResentAt(Gap gap) {
-    return resentRangesOfChain(chainsByLane.getOrDefault(gap.lane(), List.of()), gap).stream()
+    return findLastResend(gap).filter(Resend::isComplete).map(Resend::at);
+  }
+
+  private static Optional<Resend> findLast(List<Absent> ranges, Gap gap) {
+    return ranges.stream()
         .filter(range -> range.from() <= gap.from() && gap.to() <= range.to())
-        .map(range -> Instant.ofEpochMilli(range.since()))
-        .max(Comparator.naturalOrder());
+        .map(range -> new Resend(Instant.ofEpochMilli(range.since()), range.told()))
+        .max(Comparator.comparing(Resend::at).thenComparing(Resend::isComplete));
   }
 
   private static List<Absent> resentRangesOfChain(List<ChainState> chains, Gap gap) {
@@ -51,26 +71,41 @@ public final class GapResendHistory {
   }
 
   /**
-   * Records that a gap was resent. A chain keeps as many records as it can have gaps.
+   * Records a resend, unless another one than the expected is the last by now. So of two operators
+   * who have seen the same history, only one may send. A chain keeps as many records as it can have
+   * gaps.
    *
-   * @return false if somebody else has recorded one in its lane at the same moment
+   * @param next must be later than the expected one, or complete it
    */
-  public static boolean tryRecordResend(GapStore store, Gap gap, Instant now) {
-    Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
-    List<Absent> all = new ArrayList<>(resentRangesOfChain(claim.chains(), gap));
-    all.add(new Absent(gap.from(), gap.to(), now.toEpochMilli(), true, true, List.of()));
-    List<Absent> kept =
-        all.subList(Math.max(0, all.size() - MissingRangeList.DEFAULT_MAX_RANGES), all.size());
-    ChainState state =
-        new ChainState(
-            gap.source(),
-            gap.epoch(),
-            new Extent(1, 0, true),
-            List.of(),
-            List.of(),
-            List.of(),
-            kept,
-            Counts.NONE);
-    return store.save(claim, List.of(state));
+  public static boolean tryRecordResend(
+      GapStore store, Gap gap, Optional<Resend> expected, Resend next) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
+      List<Absent> all = new ArrayList<>(resentRangesOfChain(claim.chains(), gap));
+      if (!findLast(all, gap).equals(expected)) {
+        return false;
+      }
+      all.removeIf(range -> range.from() == gap.from() && range.to() == gap.to());
+      all.add(
+          new Absent(
+              gap.from(), gap.to(), next.at.toEpochMilli(), true, next.isComplete, List.of()));
+      if (store.save(claim, List.of(toState(gap, all)))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static ChainState toState(Gap gap, List<Absent> ranges) {
+    int first = Math.max(0, ranges.size() - MissingRangeList.DEFAULT_MAX_RANGES);
+    return new ChainState(
+        gap.source(),
+        gap.epoch(),
+        new Extent(1, 0, true),
+        List.of(),
+        List.of(),
+        List.of(),
+        ranges.subList(first, ranges.size()),
+        Counts.NONE);
   }
 }

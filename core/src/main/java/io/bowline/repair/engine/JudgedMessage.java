@@ -27,6 +27,12 @@ public record JudgedMessage(
     boolean wasPassedAgain,
     boolean neverArrived) {
 
+  /** Whether it is missing, or undecided while its lane has no backlog. */
+  public boolean isLacking() {
+    return !isBehindBacklog
+        && (verdict == MessageVerdict.MISSING || verdict == MessageVerdict.UNDECIDED);
+  }
+
   /**
    * The row of a kept message.
    *

@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
  * bounded, and it costs in proportion to what it judges and to the group's backlog.
  *
  * <pre>{@code
- * Reconciliation run = Reconciliation.begin(broker, receiver, senders, Options.UNATTENDED);
+ * Reconciliation run = repair.beginJudging(Options.UNATTENDED);
  * run.judgeSpan(sender, since, until, visitor);   // what was sent, and applied, in a span
  * run.judgeIds(sender, earlierFindings, visitor); // some messages, whenever they were sent
  * run.judgeOpenGaps(false).forEach(gap -> gap.closeIfSettled(receiver.gaps()));
  * run.judgeOtherLetters(visitor);                 // last
  * }</pre>
  *
- * <p>{@link #begin} reads the broker, so begin a new run for each check. The verdicts come in no
- * particular order. Each method throws what its stores and the broker throw. Confined to one
+ * <p>A run reads the broker at its start, so begin a new run for each check. The verdicts come in
+ * no particular order. Each method throws what its stores and the broker throw. Confined to one
  * thread.
  */
 public final class Reconciliation {
@@ -96,14 +96,8 @@ public final class Reconciliation {
     this.snapshot = snapshot;
   }
 
-  /**
-   * Checks the set-up, and reads where the group's unfinished messages are.
-   *
-   * @param senders all known outboxes of the topic, since a backlog has the messages of all
-   * @throws RepairRefused for a group without an inbox or a gap store, a compacted topic, a queue
-   *     that its bindings filter, or another broker than that of the group or of a sender
-   */
-  public static Reconciliation begin(
+  /** Checks the set-up, and reads where the group's unfinished messages are. */
+  static Reconciliation begin(
       Connected broker, Receiver receiver, List<Sender> senders, Options options) {
     RepairConditions.requireComparable(broker, receiver, senders);
     return new Reconciliation(

@@ -34,8 +34,8 @@ public final class RepairConditions {
 
   private RepairConditions() {}
 
-  /** Refuses what {@link Reconciliation#begin} does. */
-  public static void requireComparable(Connected broker, Receiver receiver, List<Sender> senders) {
+  /** Refuses what {@link GroupRepair#beginJudging} does. */
+  static void requireComparable(Connected broker, Receiver receiver, List<Sender> senders) {
     requireGroup(receiver);
     requireBroker(broker, receiver.topic(), receiver.group(), receiver.gaps(), senders);
     requireAllMessages(broker, receiver.topic(), receiver.group());

@@ -58,17 +58,16 @@ public final class ResendSelection {
   }
 
   /**
-   * Adds a message if it is missing, or undecided while its lane has no backlog.
+   * Adds a message if it {@linkplain JudgedMessage#isLacking is lacking}.
    *
    * @param includesPassed whether a passed message is added too
    */
   public void addIfLacking(JudgedMessage message, boolean includesPassed) {
-    MessageVerdict verdict = message.verdict();
+
     if (message.isBehindBacklog()) {
       behindBacklog++;
-    } else if (verdict == MessageVerdict.MISSING
-        || verdict == MessageVerdict.UNDECIDED
-        || (verdict == MessageVerdict.PASSED && includesPassed)) {
+    } else if (message.isLacking()
+        || (message.verdict() == MessageVerdict.PASSED && includesPassed)) {
       add(message);
     }
   }
@@ -95,6 +94,12 @@ public final class ResendSelection {
    */
   public void add(Sender sender, Kept message, String source) {
     add(sender, message.rowId(), message.key(), source);
+  }
+
+  /** Adds the kept messages with these ids, without verdicts. */
+  public void addAll(Sender sender, List<String> ids, String source) {
+    Reconciliation.partition(ids)
+        .forEach(some -> sender.kept().find(some).forEach(kept -> add(sender, kept, source)));
   }
 
   /** Adds a kept message whose copy gets this header {@link ResentCopies#ORIGINAL}. */

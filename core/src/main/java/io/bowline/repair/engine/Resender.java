@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.repair.engine;
 
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.Plural;
 import io.bowline.message.Message;
 import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.ResentCopies;
@@ -8,6 +11,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.repair.engine.GroupResender.ConfirmedCopy;
 import io.bowline.repair.engine.KeptMessages.Stored;
 import io.bowline.report.SentMark.SentChain;
+import io.bowline.transport.engine.Connected;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -52,7 +56,29 @@ public final class Resender {
       long confirmed,
       long purged,
       Optional<String> failure,
-      List<String> keysWithNewerMessages) {}
+      List<String> keysWithNewerMessages) {
+    /** The sentence that says which keys get their copies out of order, without a full stop. */
+    public String describeOrder() {
+      return keysWithNewerMessages.isEmpty()
+          ? "No key has had newer messages"
+          : "Some copies arrive out of order, since %s had newer messages: %s"
+              .formatted(
+                  Plural.of(keysWithNewerMessages.size(), "key has", "keys have"),
+                  LogSafeText.formatList(keysWithNewerMessages));
+    }
+
+    /** Why a resend that was no dry run has not sent all copies; empty if it has. */
+    public Optional<String> describeFailure() {
+      return confirmed == planned
+          ? Optional.empty()
+          : Optional.of(
+              "Only %d of %s were resent: %s"
+                  .formatted(
+                      confirmed,
+                      Plural.of(planned, "message"),
+                      failure.orElse("the others are no longer kept")));
+    }
+  }
 
   private Resender(GroupResender group, ResendSelection selection, Progress progress) {
     this.group = group;
@@ -67,7 +93,7 @@ public final class Resender {
   }
 
   /**
-   * Resends the messages of each outbox in the order of their sending.
+   * Resends the messages of each outbox in the order of their sending, and logs that.
    *
    * @param producerOfSource configures a producer for a source
    * @throws RepairRefused if the numbers of the copies could not be recorded; nothing is sent then
@@ -77,7 +103,8 @@ public final class Resender {
       String topic,
       String group,
       ResendSelection selection,
-      Progress progress) {
+      Progress progress,
+      String operator) {
     selection.kept.keySet().forEach(sender -> sender.numbers().requireWritable());
     Result plan = dryRun(selection);
     if (plan.planned == 0) {
@@ -87,6 +114,15 @@ public final class Resender {
       Resender resender = new Resender(toGroup, selection, progress);
       resender.sendUnkeptLetters();
       selection.kept.forEach(resender::sendKept);
+      ChangeLog.logOperatorAction(
+          operator,
+          brokerOf(producerOfSource).machine().clock().instant(),
+          "resent %s of outbox %s to group %s of %s"
+              .formatted(
+                  Plural.of(resender.confirmed, "message"),
+                  String.join(", ", selection.senders().stream().map(Sender::outbox).toList()),
+                  group,
+                  topic));
       return new Result(
           plan.planned,
           resender.confirmed,
@@ -94,6 +130,11 @@ public final class Resender {
           Optional.ofNullable(resender.firstFailure),
           plan.keysWithNewerMessages);
     }
+  }
+
+  /** The connection behind some producers. */
+  public static Connected brokerOf(Function<String, ProducerBuilder> producerOfSource) {
+    return producerOfSource.apply("bowline.repair").broker();
   }
 
   private void sendUnkeptLetters() {

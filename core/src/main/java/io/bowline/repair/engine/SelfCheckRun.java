@@ -148,7 +148,7 @@ public final class SelfCheckRun {
    * @param senders by their names
    * @param settleTime younger messages are left to the next run
    * @param positions the same for all runs of a replica
-   * @throws RepairRefused as {@link Reconciliation#begin}
+   * @throws RepairRefused as {@link GroupRepair#beginJudging}
    */
   public Losses judgeAndSave(
       Map<String, Sender> senders, Duration settleTime, LogPositions positions) {

@@ -101,7 +101,7 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterSummary toSummary(DeadLetterCauseCounter counts, DeadLetterPassResult ending) {
-    String unknown = ending.isComplete() ? scan.describeUnknownGroup() : null;
+    String unknown = ending.isComplete() ? scan.describeWrongName() : null;
     if (unknown != null) {
       throw new TransportException(Verdict.REFUSED, unknown);
     }
@@ -198,7 +198,7 @@ public final class DeadLetterOperation {
           return tally.count(Fate.REPLAYED) < limits.maxLetters();
         });
     return refusals.isEmpty()
-        ? failIfGroupUnknown(targets.failIfLettersDiffer(read))
+        ? failIfNameIsWrong(targets.failIfLettersDiffer(read), tally)
         : read.withFailure(refusals.get(0));
   }
 
@@ -284,9 +284,14 @@ public final class DeadLetterOperation {
     return pass;
   }
 
-  private DeadLetterPassResult failIfGroupUnknown(DeadLetterPassResult ending) {
-    String unknown = ending.isComplete() ? scan.describeUnknownGroup() : null;
-    return unknown == null ? ending : ending.withFailure(unknown);
+  private DeadLetterPassResult failIfNameIsWrong(
+      DeadLetterPassResult ending, ReplayResultCollector tally) {
+    String wrong = ending.isComplete() ? scan.describeWrongName() : null;
+    if (wrong == null) {
+      return ending;
+    }
+    tally.forgetLetters();
+    return ending.withFailure(wrong);
   }
 
   /**
@@ -309,7 +314,7 @@ public final class DeadLetterOperation {
                   }
                   survey.add(delivery, record);
                 })
-            .map(this::failIfGroupUnknown);
+            .map(pass -> failIfNameIsWrong(pass, tally));
     if (searched.isEmpty()) {
       return replayAndWriteBackRest(
           request,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.replay.ReplayProgress;
 import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.End;
@@ -22,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +43,8 @@ final class DeadLetterScanner {
   private final WritingReader writingReader;
   private final Set<String> otherGroups = new TreeSet<>();
   private boolean groupIsKnown;
+  private boolean hasSeenRecord;
+  private boolean isDeadLetterTopic;
   private boolean requiresReplayGroupPosition = true;
 
   /** Why all retained letters are read, instead of those after the position of the replays. */
@@ -129,6 +134,7 @@ final class DeadLetterScanner {
   private DeadLetterPassResult readAsMember(DeadLetterMarks marks, Predicate<Received> visitor) {
     DeadLetterCountdown countdown = awaitRecordCount();
     groupIsKnown = true; // the group was counted, or is about to be created
+    isDeadLetterTopic = true;
     SubscriptionBacklogCursor member =
         new SubscriptionBacklogCursor(transport, request, limits, timeBudget, countdown);
     if (member.mayDropUnsettled()) {
@@ -302,8 +308,12 @@ final class DeadLetterScanner {
     }
   }
 
-  /** Notes the group of a letter, for {@link #describeUnknownGroup}. */
+  /** Notes the group of a letter, for {@link #describeWrongName}. */
   void noteGroup(Received letter) {
+    hasSeenRecord = true;
+    isDeadLetterTopic |=
+        letter.headers().containsKey(DeadLetterHeaders.GROUP)
+            || letter.headers().containsKey(DeadLetterHeaders.TOPIC);
     if (!request.isOfOtherGroup(letter)) {
       groupIsKnown = true;
     } else if (otherGroups.size() < MAX_GROUPS_IN_ERROR) {
@@ -311,10 +321,29 @@ final class DeadLetterScanner {
     }
   }
 
-  /** After a complete pass: the error if neither a letter nor the broker knows the group. */
-  @Nullable String describeUnknownGroup() {
+  /** After a complete pass: the error if the topic or the group cannot be the one that is meant. */
+  @Nullable String describeWrongName() {
+    if (!limits.requiresKnownGroup()) {
+      return null;
+    }
+    return hasSeenRecord && !isDeadLetterTopic ? describeOrdinaryTopic() : describeUnknownGroup();
+  }
+
+  /** Another program's dead letters have no headers of ours either, so the readers decide. */
+  private @Nullable String describeOrdinaryTopic() {
+    List<String> readers =
+        askUnlessRefused(() -> List.copyOf(admin.groups(request.topic())), List.of());
+    if (readers.isEmpty() || readers.stream().anyMatch(ReplayGroups::isReplayGroup)) {
+      return null;
+    }
+    return ("Topic %s has no dead letters: no message has their headers, and the groups %s read it."
+            + " Name the dead-letter topic. If another program has written its dead letters here,"
+            + " use the command line with --join, or join()")
+        .formatted(request.topic(), LogSafeText.formatList(readers));
+  }
+
+  private @Nullable String describeUnknownGroup() {
     if (groupIsKnown
-        || !limits.requiresKnownGroup()
         || isGroupKnownToBroker(request.readingGroup())
         || isGroupKnownToBroker(request.group())) {
       return null;
@@ -326,18 +355,19 @@ final class DeadLetterScanner {
             otherGroups.isEmpty() ? "" : "; there are dead letters of " + otherGroups);
   }
 
-  /**
-   * Whether the broker knows the group. A refusal counts as no, since an operator may have no
-   * permission for the group that failed.
-   */
   private boolean isGroupKnownToBroker(String group) {
+    return askUnlessRefused(() -> admin.knowsGroup(request.topic(), group), false);
+  }
+
+  /** An operator may have no permission for other groups, such as the one that failed. */
+  private static <T> T askUnlessRefused(Supplier<T> question, T ifRefused) {
     try {
-      return admin.knowsGroup(request.topic(), group);
+      return question.get();
     } catch (TransportException failed) {
       if (failed.verdict() != Verdict.REFUSED) {
         throw failed;
       }
-      return false;
+      return ifRefused;
     }
   }
 }

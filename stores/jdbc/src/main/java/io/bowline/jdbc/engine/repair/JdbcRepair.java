@@ -19,6 +19,7 @@ import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.version.VersionGuardKeyRows;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.Receiver;
 import io.bowline.repair.engine.Sender;
 import io.bowline.retrystore.RetryStore;
@@ -30,20 +31,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the groups and outboxes of SQL databases, and opens them for a {@code Reconciliation}.
- * Nothing here writes, and a sender's data source needs to write only for a resend.
+ * Finds the groups and outboxes of SQL databases, and opens them for a {@link GroupRepair}. Nothing
+ * here writes, and a sender's data source needs to write only for a resend.
  *
- * <pre>{@code
- * Receiver receiver = JdbcRepair.openReceiver(database, gapStore, retryStore, topic, group);
- * List<Sender> senders = JdbcRepair.findSenders(senderDatabase, topic);
- * Reconciliation run = Reconciliation.begin(broker, receiver, senders, Options.UNATTENDED);
- * run.judgeSpan(senders.get(0), since, until, visitor);
- * }</pre>
- *
- * <p>To repair, pass the verdicts to a {@code new ResendSelection(receiver.letters())}, and that to
- * {@code Resender.dryRun} or {@code Resender.resend}. A method throws a {@code JdbcStoreException}
- * if a database fails, and an {@link UnreadableTable} that names the script or the grant if it
- * cannot do without a table. A run takes many short transactions, so pass a pool.
+ * <p>A method throws a {@code JdbcStoreException} if a database fails, and an {@link
+ * UnreadableTable} that names the script or the grant if it cannot do without a table. A run takes
+ * many short transactions, so pass a pool.
  */
 public final class JdbcRepair {
   /** An outbox keeps a topic if it is among so many of its newest messages. */
@@ -147,6 +140,11 @@ public final class JdbcRepair {
         .filter(outbox -> sendsTo(database, outbox, topic))
         .map(outbox -> openSender(database, outbox, topic))
         .toList();
+  }
+
+  /** The outboxes of several databases that keep a topic. */
+  public static List<Sender> findSenders(List<DataSource> databases, String topic) {
+    return databases.stream().flatMap(one -> findSenders(one, topic).stream()).toList();
   }
 
   private static boolean sendsTo(DataSource database, String outbox, String topic) {

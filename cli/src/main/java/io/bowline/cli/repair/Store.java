@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.console;
+package io.bowline.cli.repair;
 
-import io.bowline.cli.repair.Outboxes;
-import io.bowline.cli.repair.SqlOutboxes;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
@@ -11,7 +9,7 @@ import java.util.List;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
-/** A database or a Redis that the console reads. Thread-safe. */
+/** A database or a Redis that a command or the console uses. Thread-safe. */
 public interface Store {
   /** The kind of server at a store's address. */
   enum Kind {
@@ -26,12 +24,11 @@ public interface Store {
   /** The address as it was given; it may contain secrets. */
   String address();
 
-  /** Whether this store is a SQL database. */
-  boolean isDatabase();
+  Kind kind();
 
-  /** The kind of this store. By default, Redis is the only store that is no SQL database. */
-  default Kind kind() {
-    return isDatabase() ? Kind.SQL : Kind.REDIS;
+  /** The databases of those stores that are of SQL. */
+  static List<DataSource> databasesOf(List<? extends Store> stores) {
+    return stores.stream().filter(one -> one.kind() == Kind.SQL).map(Store::database).toList();
   }
 
   /** Opens the outboxes of this store, without using them yet. */
