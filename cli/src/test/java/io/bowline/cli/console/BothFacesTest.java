@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class BothFacesTest {
   /** Sets up an incident, makes a change through one face, and returns what is stored then. */
   private interface Story {
-    List<Object> tell(Incident incident, boolean usesConsole) throws Exception;
+    List<?> tell(Incident incident, boolean usesConsole) throws Exception;
   }
 
   private static void assertBothFacesStore(List<?> expected, Story story) throws Exception {
@@ -102,7 +102,7 @@ final class BothFacesTest {
           """)
   void aKeyOfARetryStore(String action, String handled, String logged) throws Exception {
     assertBothFacesStore(
-        List.of(0, List.of("key anna of group billing of topic T " + logged)),
+        List.of("key anna of group billing of topic T " + logged),
         (incident, usesConsole) -> {
           try (StoringGroup group = new StoringGroup(incident.store).store("anna", "bad", "next")) {
             group.repaired = action.equals("retry");
@@ -117,9 +117,8 @@ final class BothFacesTest {
                       .formatted(action, group.topic, group.repaired ? "" : " --id=anna-1"));
             }
             group.awaitHandled(handled.split(" "));
-            return List.of(
-                group.keys.summary().keys(),
-                incident.log.all().stream().map(one -> one.replace(group.topic, "T")).toList());
+            Patience.until("the store is empty", () -> group.keys.summary().keys() == 0);
+            return incident.log.all().stream().map(one -> one.replace(group.topic, "T")).toList();
           }
         });
   }
