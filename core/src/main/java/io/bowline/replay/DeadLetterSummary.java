@@ -45,6 +45,9 @@ public record DeadLetterSummary(
    * @param first when the oldest was dead-lettered; empty if none has a time
    * @param last when the newest was
    * @param exampleId the message id of one of them
+   * @param exampleReason the first 300 characters of that one's reason, as it was written. It may
+   *     contain data of your users
+   * @param reasonsDiffer whether another of them differs from it in these characters
    */
   public record Cause(
       String id,
@@ -53,7 +56,14 @@ public record DeadLetterSummary(
       long letters,
       Optional<Instant> first,
       Optional<Instant> last,
-      String exampleId) {}
+      String exampleId,
+      String exampleReason,
+      boolean reasonsDiffer) {
+    /** The reason for a person to read, such as {@code no user 17 (and similar)}. */
+    public String describeReason() {
+      return reasonsDiffer ? exampleReason + " (and similar)" : exampleReason;
+    }
+  }
 
   /** How many letters have a cause that is not among the {@link #causes}. */
   public long others() {

@@ -195,7 +195,7 @@ final class DeadLetterPages {
             "reason",
                 cause.reason().isBlank()
                     ? "(no reason)"
-                    : page.formatter.formatLine(cause.reason()),
+                    : page.formatter.formatLine(cause.describeReason()),
             "exception", page.formatter.formatLine(cause.exception()),
             "letters", PageFormatter.formatNumber(cause.letters()),
             "share", Math.max(1, 100 * cause.letters() / totalLetters),

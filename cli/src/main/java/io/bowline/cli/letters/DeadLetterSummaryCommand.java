@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
     description = "Counts the dead letters of a group by cause. Acknowledges nothing.",
     footer = {
       "",
-      "A cause is an exception and its reason, with # for each word that has a digit.",
+      "A cause is an exception and its reason, apart from the words that have a digit.",
       "Exit status 1 if not all could be read, or if dead letters were lost.",
       "",
       "  bowline dead-letters summary kafka://localhost:9092 beans.dead bean-service --since 2h"
@@ -66,7 +66,7 @@ public final class DeadLetterSummaryCommand extends Subcommand {
           formatTime(cause.first()),
           formatTime(cause.last()),
           exception,
-          cause.reason());
+          cause.describeReason());
     }
     if (summary.others() > 0) {
       table.addRow("others", summary.others());
@@ -89,6 +89,7 @@ public final class DeadLetterSummaryCommand extends Subcommand {
         "letters", cause.letters(),
         "first", cause.first().map(Instant::toString).orElse(null),
         "last", cause.last().map(Instant::toString).orElse(null),
-        "exampleId", cause.exampleId());
+        "exampleId", cause.exampleId(),
+        "exampleReason", cause.exampleReason());
   }
 }

@@ -125,6 +125,18 @@ final class ConsoleTest {
   }
 
   @Test
+  void aCauseIsShownByARealReason() {
+    send(
+        letter("a", "no answer within 500 ms"),
+        letter("b", "no answer within 500 ms"),
+        letter("c", "no user 17"),
+        letter("d", "no user 18"));
+    try (ConsoleVisit console = console(broker.address())) {
+      console.open("/dead-letters").says("within 500 ms 2", "no user 17 (and similar) 2");
+    }
+  }
+
+  @Test
   void emptyPagesSayWhatTheyWouldShow() {
     try (ConsoleVisit console = console(broker.address())) {
       List<String> texts =

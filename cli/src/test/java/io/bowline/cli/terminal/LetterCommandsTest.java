@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
@@ -14,6 +15,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Verdict;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,6 +50,21 @@ final class LetterCommandsTest {
 
   private Result run(String action, String... options) {
     return Shell.run(command(action, options));
+  }
+
+  @Test
+  void theSummaryShowsARealReasonForEachCause() {
+    store(2, "no answer within 500 ms");
+    store(1, "no user 17");
+    store(1, "no user 18");
+    Result table = run("summary");
+    assertTrue(table.out().contains("no answer within 500 ms\n"), table::toString);
+    assertTrue(table.out().contains("no user 17 (and similar)\n"), table::toString);
+
+    JsonNode json = run("summary", "--json").json();
+    assertEquals(List.of("no answer within # ms", "no user #"), json.findValuesAsText("reason"));
+    assertEquals(
+        List.of("no answer within 500 ms", "no user 17"), json.findValuesAsText("exampleReason"));
   }
 
   @Test

@@ -16,6 +16,7 @@ import java.util.HexFormat;
  */
 record DeadLetterCause(String exception, String reason) {
   private static final int MAX_REASON_CHARS = 200;
+  private static final int MAX_EXAMPLE_CHARS = 300;
   private static final int MAX_EXCEPTION_CHARS = 250;
   private static final int ID_BYTES = 6;
 
@@ -25,6 +26,11 @@ record DeadLetterCause(String exception, String reason) {
     return new DeadLetterCause(
         truncate(exception, MAX_EXCEPTION_CHARS),
         truncate(maskWordsWithDigits(reason), MAX_REASON_CHARS));
+  }
+
+  /** The beginning of a letter's reason, with its digits. */
+  static String exampleReasonOf(Received letter) {
+    return truncate(letter.headers().getOrDefault(DeadLetterHeaders.REASON, ""), MAX_EXAMPLE_CHARS);
   }
 
   private static String maskWordsWithDigits(String reason) {

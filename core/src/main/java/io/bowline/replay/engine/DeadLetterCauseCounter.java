@@ -26,12 +26,15 @@ final class DeadLetterCauseCounter {
 
   private static final class CauseStatistics {
     final String exampleId;
+    final String exampleReason;
+    boolean reasonsDiffer;
     long letterCount;
     @Nullable Instant earliestTime;
     @Nullable Instant latestTime;
 
-    CauseStatistics(String exampleId) {
+    CauseStatistics(String exampleId, String exampleReason) {
       this.exampleId = exampleId;
+      this.exampleReason = exampleReason;
     }
 
     void includeTime(Instant time) {
@@ -47,21 +50,25 @@ final class DeadLetterCauseCounter {
           letterCount,
           Optional.ofNullable(earliestTime),
           Optional.ofNullable(latestTime),
-          exampleId);
+          exampleId,
+          exampleReason,
+          reasonsDiffer);
     }
   }
 
   void add(Received letter) {
     totalLetters++;
+    String reason = DeadLetterCause.exampleReasonOf(letter);
     CauseStatistics count =
         countsByCause.computeIfAbsent(
             DeadLetterCause.of(letter),
             cause ->
                 countsByCause.size() < MAX_COUNTED_CAUSES
-                    ? new CauseStatistics(letter.id())
+                    ? new CauseStatistics(letter.id(), reason)
                     : null);
     if (count != null) {
       count.letterCount++;
+      count.reasonsDiffer |= !reason.equals(count.exampleReason);
       DeadLetterHeaderReader.deadLetteredAt(letter).ifPresent(count::includeTime);
     }
   }

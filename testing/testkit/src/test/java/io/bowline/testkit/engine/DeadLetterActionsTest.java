@@ -98,7 +98,9 @@ class DeadLetterActionsTest {
             2,
             Optional.of(NOON),
             Optional.of(NOON.plusSeconds(60)),
-            "a"),
+            "a",
+            "no user u-17",
+            true),
         first);
     assertEquals(List.of(4L, 3), List.of(summary.letters(), summary.causes().size()));
     assertEquals(List.of("a", "b"), ids(fixture.replay().cause(first.id())));
