@@ -38,6 +38,7 @@ function show(next) {
   const active = document.activeElement;
   const focused = active !== main && main.contains(active) ? identity(active) : null;
   const open = [...main.querySelectorAll('details')].map((details) => details.open);
+  const scrolled = [...main.querySelectorAll('.scroll')].map((table) => table.scrollLeft);
   document.title = next.title;
   document.getElementById('connection').replaceWith(next.getElementById('connection'));
   main.dataset.refresh = content.dataset.refresh;
@@ -45,6 +46,7 @@ function show(next) {
   main.replaceChildren(...content.childNodes);
   prepareSearch();
   main.querySelectorAll('details').forEach((details, i) => { details.open = open[i] ?? false; });
+  main.querySelectorAll('.scroll').forEach((table, i) => { table.scrollLeft = scrolled[i] ?? 0; });
   [...main.querySelectorAll(FOCUSABLE)]
     .find((control) => identity(control) === focused)
     ?.focus({ preventScroll: true });
