@@ -24,6 +24,9 @@ final class AsyncQueryCache implements AutoCloseable {
   /** How long an expired answer is still shown while its query runs again: 1 min. */
   private static final Duration MAX_STALENESS = Duration.ofMinutes(1);
 
+  /** The wait after which a page says that a backend has not answered: 15 s. */
+  static final Duration SLOW_BACKEND_THRESHOLD = Duration.ofSeconds(15);
+
   private final String displayAddress;
   private final ExecutorService threads =
       Threads.newPool("bowline-console-read", THREAD_COUNT, MAX_STALENESS);
@@ -51,11 +54,14 @@ final class AsyncQueryCache implements AutoCloseable {
    * A cached query, which may still be running.
    *
    * @param earlierAnswer the answer before the newest request, if it may still be shown
+   * @param overdueAt when the request has taken so much longer than the earlier one that the
+   *     backend probably hangs. The earlier answer must not stand in for it from then on
    */
   record CachedQuery<T>(
       CompletableFuture<Answer<T>> newestAnswer,
       Instant askedAt,
-      @Nullable Answer<T> earlierAnswer) {}
+      @Nullable Answer<T> earlierAnswer,
+      Instant overdueAt) {}
 
   AsyncQueryCache(String displayAddress) {
     this.displayAddress = displayAddress;
@@ -91,7 +97,13 @@ final class AsyncQueryCache implements AutoCloseable {
         known != null
             && last != null
             && expiryTime(known.askedAt, last, cacheTime).plus(MAX_STALENESS).isAfter(now);
-    CachedQuery<T> asked = new CachedQuery<>(newest, now, recent ? last : null);
+    Duration usual =
+        known == null || last == null
+            ? Duration.ZERO
+            : Duration.between(known.askedAt, last.answeredAt);
+    CachedQuery<T> asked =
+        new CachedQuery<>(
+            newest, now, recent ? last : null, now.plus(usual).plus(SLOW_BACKEND_THRESHOLD));
     cachedQueriesByKey.put(cacheKey, asked);
     return asked;
   }

@@ -31,9 +31,6 @@ final class PageContext {
   /** How long a page waits for all its answers together: 1 s. Then it is sent as loading. */
   private static final Duration MAX_WAIT_FOR_ANSWERS = Duration.ofSeconds(1);
 
-  /** The wait after which a page says that a backend has not answered: 15 s. */
-  private static final Duration SLOW_BACKEND_THRESHOLD = Duration.ofSeconds(15);
-
   final HttpRequestParameters parameters;
   final PageFormatter formatter;
 
@@ -65,14 +62,14 @@ final class PageContext {
     AsyncQueryCache.Answer<T> answer = awaitUntilDeadline(asked.newestAnswer()).orElse(null);
     if (answer == null) {
       Duration waited = Duration.between(asked.askedAt(), Instant.now());
-      if (waited.compareTo(SLOW_BACKEND_THRESHOLD) > 0) {
+      if (waited.compareTo(AsyncQueryCache.SLOW_BACKEND_THRESHOLD) > 0) {
         addNotice(
             backend,
             "warn",
             "Still waiting for " + backend.displayAddress(),
             "No complete answer for " + Spans.shown(waited) + ".");
       }
-      answer = asked.earlierAnswer();
+      answer = Instant.now().isBefore(asked.overdueAt()) ? asked.earlierAnswer() : null;
       showsStaleAnswer = true;
     }
     if (answer == null) {
