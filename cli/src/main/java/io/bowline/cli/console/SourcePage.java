@@ -20,9 +20,27 @@ record SourcePage(LazyBrokerConnection broker, ConsoleStores stores) {
 
   PageView view(PageContext page) {
     List<Map<String, Object>> groups =
-        page.queryWithCache(broker.queryCache, "sources", CACHE_TIME, this::readGroups)
-            .orElse(List.of());
+        doAllDatabasesAnswer(page)
+            ? page.queryWithCache(broker.queryCache, "sources", CACHE_TIME, this::readGroups)
+                .orElse(List.of())
+            : List.of();
     return new PageView("sources", "Sources", PageView.model("groups", groups));
+  }
+
+  /** The comparison is cached for long, and its failure would be reported as the broker's. */
+  private boolean doAllDatabasesAnswer(PageContext page) {
+    int missingBefore = page.incompleteAnswerCount();
+    for (ConsoleStores.CachedStore one : stores.all()) {
+      if (one.isSql()) {
+        var _ =
+            page.queryWithCache(
+                one.queryCache(),
+                "groups with an inbox",
+                PageContext.DEFAULT_CACHE_TIME,
+                () -> JdbcRepair.findGroups(one.store().database()));
+      }
+    }
+    return page.incompleteAnswerCount() == missingBefore;
   }
 
   private List<Map<String, Object>> readGroups() {
