@@ -4,7 +4,6 @@ package io.bowline.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -37,34 +36,44 @@ public final class BillingIncident {
    * the outage is replayed, the test order discarded, the typo corrected to 100, and the mailer has
    * seen nothing of that.
    */
-  @SuppressWarnings("try") // the consumers only have to run
   public void drill(String address, Runnable operator) {
-    TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(billing, mailer).deadLetters(dead);
     try (Bowline bowline = Patience.connect(address)) {
-      bowline.admin().ensure(spec);
-      try (ReliableProducer shop = bowline.producer("shop").open();
-          ReliableConsumer bills = bowline.consumer(spec, billing).start(this::bill);
-          ReliableConsumer mails =
-              bowline.consumer(spec, mailer).start(order -> mailed.add(order.id()))) {
-        IntStream.range(0, OUTAGES).forEach(i -> order(shop, "o" + i, "100"));
-        order(shop, "test-order", "test");
-        order(shop, "typo", "1OO");
-        Patience.until(
-            "all have failed",
-            () -> bowline.admin().backlog(dead, billing + ".replay").messages() == ORDERS);
-        Patience.until("all are mailed", () -> mailed.size() == ORDERS);
-        outage = false;
-        operator.run();
-        order(shop, "last", "1");
-        Patience.until("the last is mailed", () -> mailed.contains("last"));
-        Patience.until("the last is billed", () -> billed.contains("last 1"));
-      }
+      ReliableProducer shop = cause(bowline);
+      outage = false;
+      operator.run();
+      order(shop, "last", "1");
+      Patience.until("the last is mailed", () -> mailed.contains("last"));
+      Patience.until("the last is billed", () -> billed.contains("last 1"));
     }
     List<String> expected = new ArrayList<>();
     IntStream.range(0, OUTAGES).forEach(i -> expected.add("o" + i + " 100"));
     expected.addAll(List.of("typo 100", "last 1"));
     assertEquals(expected, billed);
     assertEquals(ORDERS + 1, mailed.size(), mailed::toString);
+  }
+
+  /** Causes the incident and leaves it unresolved, with no group running. */
+  public void cause(String address) {
+    try (Bowline bowline = Patience.connect(address)) {
+      cause(bowline);
+    }
+  }
+
+  /** Starts both groups, and returns the shop's producer. They end with the connection. */
+  private ReliableProducer cause(Bowline bowline) {
+    TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(billing, mailer).deadLetters(dead);
+    bowline.admin().ensure(spec);
+    ReliableProducer shop = bowline.producer("shop").open();
+    bowline.consumer(spec, billing).start(this::bill);
+    bowline.consumer(spec, mailer).start(order -> mailed.add(order.id()));
+    IntStream.range(0, OUTAGES).forEach(i -> order(shop, "o" + i, "100"));
+    order(shop, "test-order", "test");
+    order(shop, "typo", "1OO");
+    Patience.until(
+        "all have failed",
+        () -> bowline.admin().backlog(dead, billing + ".replay").messages() == ORDERS);
+    Patience.until("all are mailed", () -> mailed.size() == ORDERS);
+    return shop;
   }
 
   /** All have one key, so that the last order proves that the earlier ones were passed. */

@@ -91,8 +91,54 @@ final class Browser {
     return find(xpath).size();
   }
 
+  /** Clicks an element, or its successor if the page has just refreshed itself. */
   void click(String xpath) {
-    post(element(xpath) + "/click", Map.of());
+    Patience.until("a click reaches " + xpath, () -> tryClick(element(xpath)), this::text);
+  }
+
+  private boolean tryClick(String element) {
+    try {
+      post(element + "/click", Map.of());
+      return true;
+    } catch (IllegalStateException failed) {
+      if (!String.valueOf(failed.getMessage()).contains("stale element reference")) {
+        throw failed;
+      }
+      return false;
+    }
+  }
+
+  /** Waits until the page has replaced its content by itself. */
+  void awaitRefresh() {
+    run("document.querySelector('main h1').id = 'outdated'");
+    await("//main//h1[not(@id)]");
+  }
+
+  /** Scrolls an element by some pixels, and returns how far it is scrolled then. */
+  int scrollRight(String xpath, int pixels) {
+    String script =
+        """
+        const element = document.evaluate(arguments[0], document).iterateNext();
+        element.scrollLeft += arguments[1];
+        return element.scrollLeft;
+        """;
+    return run(script, xpath, pixels).asInt();
+  }
+
+  /** The texts that only scrolling to the right would show completely. */
+  List<String> textsBeyondTheRightEdge() {
+    String script =
+        """
+        return [...document.querySelectorAll('body *')]
+          .filter((one) => one.getBoundingClientRect().right > document.documentElement.clientWidth + 1)
+          .filter((one) => one.childElementCount === 0)
+          .map((one) => one.textContent);
+        """;
+    return run(script).valueStream().map(JsonNode::asText).distinct().toList();
+  }
+
+  private JsonNode run(String script, Object... arguments) {
+    return post(session + "/execute/sync", Map.of("script", script, "args", List.of(arguments)));
   }
 
   /** Replaces the text of a field by typing. */
@@ -113,9 +159,7 @@ final class Browser {
 
   /** The visible text of the page. */
   String text() {
-    Map<String, Object> script =
-        Map.of("script", "return document.body.innerText", "args", List.of());
-    return post(session + "/execute/sync", script).asText();
+    return run("return document.body.innerText").asText();
   }
 
   /** Failed requests, errors of scripts and violations of the content security policy so far. */
@@ -146,7 +190,16 @@ final class Browser {
   }
 
   void screenshot(Path file) {
-    String png = send(HttpRequest.newBuilder(URI.create(session + "/screenshot"))).asText();
+    write(file, send(HttpRequest.newBuilder(URI.create(session + "/screenshot"))).asText());
+  }
+
+  void screenshotOfWholePage(Path file) {
+    Map<String, Object> capture =
+        Map.of("cmd", "Page.captureScreenshot", "params", Map.of("captureBeyondViewport", true));
+    write(file, post(session + "/goog/cdp/execute", capture).path("data").asText());
+  }
+
+  private static void write(Path file, String png) {
     try {
       Files.createDirectories(file.toAbsolutePath().getParent());
       Files.write(file, Base64.getDecoder().decode(png));

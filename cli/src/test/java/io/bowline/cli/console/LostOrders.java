@@ -68,7 +68,8 @@ final class LostOrders implements AutoCloseable {
     Patience.until("both report the gap", () -> hasGap(billing) && hasGap(loyalty));
   }
 
-  private void start(String group) {
+  /** Starts a member with an inbox and a gap store. */
+  void start(String group) {
     JdbcInbox inbox = JdbcInbox.in(database, group).open();
     inboxes.add(inbox);
     members.put(
