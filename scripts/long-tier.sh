@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # $log is set by stages.sh
 # Sourced by ./verify: the long tier, with its matrix of other servers, clients and systems.
 
-LONG_PARTS=(newest-rabbitmq mysql servers frameworks drills demos clients launchers windows install release)
+LONG_PARTS=(newest-rabbitmq mysql servers frameworks drills browser demos clients launchers windows install release)
 STORE_CONTRACTS=JdbcInboxIT,JdbcOutboxIT,JdbcDedupeStoreIT,DruidWallIT
 
 long_tier() {
@@ -39,6 +39,7 @@ long_part() {
     servers) other_servers ;;
     frameworks) frameworks ;;
     drills) drills_on_other_brokers ;;
+    browser) browser_on_other_brokers ;;
     demos) all_demos ;;
     clients) other_clients ;;
     windows) windows ;;
@@ -180,6 +181,13 @@ drills_on_other_brokers() {
     integration examples/spring-boot -Dit.test=AlertDrillIT "-Dbowline.drill.broker=$broker"
     require_run AlertDrillIT
   done
+}
+
+# The repairs on Kafka, and the other browser tests, are among the tests of their module.
+browser_on_other_brokers() {
+  step "Repairs in a browser on RabbitMQ with MariaDB, and on RocketMQ with PostgreSQL"
+  integration cli -Dit.test=ConsoleDrillIT -Dgroups=each-broker -Dbowline.drill.broker=rabbitmq,rocketmq
+  require_run ConsoleDrillIT
 }
 
 frameworks() {

@@ -42,7 +42,7 @@ jobs:
         part: >-
           ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["full"]'
           || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql", "servers",
-          "frameworks", "drills", "demos", "clients", "launchers", "windows", "install", "release"]') }}
+          "frameworks", "drills", "browser", "demos", "clients", "launchers", "windows", "install", "release"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.part == 'full' && 90 || 300 }}
     container:

@@ -21,7 +21,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,8 +32,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Incidents that a real browser resolves in the console. */
+/**
+ * Incidents that a real browser resolves in the console. The repairs run on Kafka, or on the
+ * brokers that {@code -Dbowline.drill.broker=rabbitmq,rocketmq} names.
+ */
 @Tag("long")
 final class ConsoleDrillIT {
   private static final Path SCREENSHOTS = Path.of("target", "screenshots");
@@ -40,9 +47,46 @@ final class ConsoleDrillIT {
 
   private final BillingIncident incident = new BillingIncident();
 
-  @Test
-  void threeCausesAreResolvedUnseenByTheOtherGroup() throws IOException {
-    String address = Servers.kafka().address();
+  /** A broker, and the database that is tried with it. */
+  enum Setup {
+    KAFKA,
+    RABBITMQ,
+    ROCKETMQ;
+
+    String broker() {
+      return switch (this) {
+        case KAFKA -> Servers.kafka().address();
+        case RABBITMQ -> Servers.rabbitmq().address();
+        case ROCKETMQ -> Servers.rocketmq().address();
+      };
+    }
+
+    String store() {
+      return (this == RABBITMQ ? Servers.mariaDb() : Servers.postgres()).address();
+    }
+
+    /** Starts a console for a topic. RabbitMQ lists no groups without its management API. */
+    String startConsole(
+        ServerWorkspace folder, String topic, List<String> groups, String... options) {
+      List<String> words = new ArrayList<>(List.of(broker(), topic));
+      words.addAll(List.of(options));
+      if (this == RABBITMQ) {
+        groups.forEach(group -> words.add("--group=" + group));
+      }
+      return ConsoleDrillIT.startConsole(folder, words.toArray(String[]::new));
+    }
+  }
+
+  static Stream<Setup> setups() {
+    return Stream.of(System.getProperty("bowline.drill.broker", "kafka").split(",", -1))
+        .map(name -> Setup.valueOf(name.toUpperCase(Locale.ROOT)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("setups")
+  @Tag("each-broker")
+  void threeCausesAreResolvedUnseenByTheOtherGroup(Setup setup) throws IOException {
+    String address = setup.broker();
     try (ServerWorkspace folder = ServerWorkspace.create("console")) {
       Browser browser = new Browser(folder);
       incident.drill(
@@ -50,8 +94,12 @@ final class ConsoleDrillIT {
           () ->
               resolve(
                   browser,
-                  startConsole(
-                      folder, address, incident.topic, "--dead-letters=" + incident.dead)));
+                  setup,
+                  setup.startConsole(
+                      folder,
+                      incident.topic,
+                      List.of(incident.billing, incident.mailer),
+                      "--dead-letters=" + incident.dead)));
       assertEquals(List.of(), browser.errors());
       assertEquals(Set.of("Cookie: null", "Referer: null"), sentToAnotherPort(browser));
     }
@@ -97,14 +145,58 @@ final class ConsoleDrillIT {
     }
   }
 
-  @Test
-  void oneGapIsRepairedForTwoGroupsOfWhichEachHandlesEveryMessageOnce() throws Exception {
-    String address = Servers.kafka().address();
-    String store = Servers.postgres().address();
+  @ParameterizedTest
+  @MethodSource("setups")
+  @Tag("each-broker")
+  void parkedKeysAreCorrectedSkippedAndReleasedInOrder(Setup setup) throws Exception {
+    try (ServerWorkspace folder = ServerWorkspace.create("keys");
+        ParkedOrders orders = new ParkedOrders(setup.broker(), setup.store())) {
+      Browser browser = new Browser(folder);
+      browser.open(
+          setup.startConsole(
+              folder,
+              orders.topic,
+              List.of(orders.billing),
+              "--dead-letters=" + orders.dead,
+              "--store=" + setup.store()));
+      browser.click("//nav/a[.='Keys']");
+      browser.click("//td/a[.='anna']");
+      browser.type("//main[@aria-busy='false']//textarea", "10");
+      browser.click("//button[.='Correct']");
+      confirm(browser, "Correct and retry 1 message?");
+      orders.assertBilled("anna", "10", "11");
+
+      browser.click("//td/a[.='bert']");
+      browser.click("//button[.='Skip']");
+      confirm(browser, "Skip 1 message?");
+      orders.assertBilled("bert", "21");
+
+      browser.click("//nav/a[.='Outbox']");
+      browser.click("//tr[td='%s']/td/a[.='carl']".formatted(orders.topic));
+      browser.click("//button[.='Retry']");
+      confirm(browser, "Retry 2 messages?");
+      orders.assertBilled("carl", "30", "31");
+
+      openDeadLetters(browser, setup, orders.billing);
+      browser.click("//a[.='1 dead letter']");
+      browser.await("//td/a[.='bert-2O']");
+      assertEquals(List.of(), browser.errors());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("setups")
+  @Tag("each-broker")
+  void oneGapIsRepairedForTwoGroupsOfWhichEachHandlesEveryMessageOnce(Setup setup)
+      throws Exception {
+    String address = setup.broker();
+    String store = setup.store();
     try (ServerWorkspace folder = ServerWorkspace.create("gaps");
         LostOrders orders = new LostOrders(address, store)) {
       Browser browser = new Browser(folder);
-      browser.open(startConsole(folder, address, orders.topic, "--store=" + store));
+      browser.open(
+          setup.startConsole(
+              folder, orders.topic, List.of(orders.billing, orders.loyalty), "--store=" + store));
       browser.type("//input[@name='q']", "lost-1");
       browser.click("//button[.='Search']");
       browser.await("//summary[.='What was checked']");
@@ -223,13 +315,14 @@ final class ConsoleDrillIT {
     return link.group();
   }
 
-  private void resolve(Browser browser, String link) {
+  private void resolve(Browser browser, Setup setup, String link) {
     browser.open(link);
     browser.await("//h3[contains(., '%s')]".formatted(incident.mailer));
-    browser.await("//main//a[contains(., '3 causes')]");
+    String counted = setup == Setup.RABBITMQ ? "counted, not read" : "3 causes";
+    browser.await("//main//a[contains(., '%s')]".formatted(counted));
     browser.screenshot(SCREENSHOTS.resolve("overview.png"));
 
-    browser.click("//nav//a[normalize-space()='Dead letters']");
+    openDeadLetters(browser, setup, incident.billing);
     browser.await("//a[.='%d dead letters']".formatted(BillingIncident.ORDERS));
     assertEquals(3, browser.count("//tbody/tr"), browser::text);
     browser.screenshot(SCREENSHOTS.resolve("causes.png"));
@@ -253,6 +346,21 @@ final class ConsoleDrillIT {
 
     browser.await("//*[.='no dead letters']");
     browser.screenshot(SCREENSHOTS.resolve("empty.png"));
+  }
+
+  /** On RabbitMQ reading counts as a delivery, so the console waits until it is asked to. */
+  private static void openDeadLetters(Browser browser, Setup setup, String group) {
+    browser.click("//nav//a[normalize-space()='Dead letters']");
+    if (setup == Setup.RABBITMQ) {
+      browser.click("//section[.//h2[contains(., '%s')]]//a[.='Read them']".formatted(group));
+    }
+  }
+
+  private static void confirm(Browser browser, String question) {
+    browser.await("//h1[normalize-space()='%s']".formatted(question));
+    browser.click("//button[.='Confirm']");
+    browser.await("//h1[normalize-space()='Done']");
+    browser.click("//a[.='Back']");
   }
 
   private static String cause(String reason) {
