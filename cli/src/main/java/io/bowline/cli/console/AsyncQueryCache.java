@@ -2,6 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.engine.BoundedMap;
+import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,13 +110,16 @@ final class AsyncQueryCache implements AutoCloseable {
   }
 
   /**
-   * Returns when a cached answer expires. Twice the duration of its query is added, so that an open
-   * page does not repeat a slow query without pause.
+   * Returns when a cached answer expires. Twice the duration of its query is added, up to 1 min, so
+   * that an open page does not repeat a slow query without pause.
    */
   private static Instant expiryTime(Instant askedAt, Answer<?> answer, Duration cacheTime) {
     Duration took =
         answer.failure == null ? Duration.between(askedAt, answer.answeredAt) : Duration.ZERO;
-    return answer.answeredAt.plus(cacheTime).plus(took.multipliedBy(2));
+    return answer
+        .answeredAt
+        .plus(cacheTime)
+        .plus(Durations.min(took.multipliedBy(2), MAX_STALENESS));
   }
 
   /** Drops all cached answers, so that the pages show the effect of an operator's change. */
