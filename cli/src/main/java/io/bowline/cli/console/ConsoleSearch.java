@@ -2,18 +2,16 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
+import io.bowline.cli.find.FoundMessage;
 import io.bowline.cli.find.MessageMatcher;
 import io.bowline.cli.find.MessageSearch;
-import io.bowline.cli.find.Place;
 import io.bowline.cli.find.SearchControl;
 import io.bowline.cli.find.SearchRequest;
 import io.bowline.cli.find.SearchResult;
-import io.bowline.cli.find.StoreSearch;
 import io.bowline.cli.find.TimeRange;
 import io.bowline.cli.find.TopicFingerprint;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.topics.TailCommand;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -56,48 +54,33 @@ final class ConsoleSearch implements SearchControl {
   record Question(
       String term,
       @Nullable String topic,
-      TypedTimes times,
+      TimeRange time,
       long newest,
       boolean join,
       @Nullable String messageId) {}
 
-  /**
-   * A range of time, with the texts that it was read from; each is null if it was left empty.
-   *
-   * @param zoneError why a search without a time has not used the zone
-   */
-  record TypedTimes(
-      @Nullable String since,
-      @Nullable String until,
-      @Nullable String zone,
-      TimeRange range,
-      @Nullable String zoneError) {}
-
   /** How many messages of a topic were read so far; the total is 0 if it is not known. */
   record Progress(String topic, long done, long total) {}
 
-  /** Where the search of one topic has looked. */
-  record TopicResult(String topic, SearchResult found) {}
+  /** A part that was not searched; the topic is empty if that holds for all. */
+  record Omission(SkippedCheck part, String topic) {}
 
   final Question question;
-  final List<TopicResult> results = new CopyOnWriteArrayList<>();
-
   final List<FoundMessage> messages = new CopyOnWriteArrayList<>();
 
-  /** What was not searched, apart from the parts that the results name. */
-  final Set<SkippedCheck> unchecked = new CopyOnWriteArraySet<>();
+  /** Each topic that was searched, with the parts that were read for it. */
+  final List<Map.Entry<String, List<String>>> checked = new CopyOnWriteArrayList<>();
+
+  final Set<Omission> unchecked = new CopyOnWriteArraySet<>();
+  final Set<String> notes = new CopyOnWriteArraySet<>();
+  final Set<Bound> reachedBounds = new CopyOnWriteArraySet<>();
 
   private final DeadLetterAccess letters;
   private final ConsoleStores stores;
   private final ConsoleSettings.Named named;
-  private final long deadlineNanos =
-      System.nanoTime() + DeadLetterAccess.OPERATION_TIMEOUT.toNanos();
   private volatile @Nullable Progress progress;
   private volatile int topicCount;
   private volatile boolean cancelled;
-
-  private final MessageMatcher matcher;
-  private final List<StoreSearch> storeSearches = new ArrayList<>();
 
   private ConsoleTopology topology;
   private List<String> namedLikeDeadLetters = List.of();
@@ -119,81 +102,83 @@ final class ConsoleSearch implements SearchControl {
     this.stores = stores;
     this.named = named;
     this.topology = lastKnownTopology;
-    MessageMatcher ofAll =
-        new MessageMatcher(
-            SearchRequest.Criteria.asTyped(question.term, question.times.range),
-            OptionalInt.of(MAX_BODY_BYTES),
-            true);
-    this.matcher =
-        question.messageId == null
-            ? ofAll
-            : ofAll.restrictTo(question.messageId, PageFormatter.MAX_BODY_BYTES);
   }
 
   void run() {
     listBrokerTopics();
     boolean knowsAllDeadLetterTopics = unchecked.isEmpty();
-    if (stores.all().isEmpty()) {
-      skip("outboxes, retry stores and inboxes", "start the console with --store");
-    }
-    prepareStoreSearches();
-    List<String> topics = question.topic == null ? chooseTopics() : List.of(question.topic);
+    MessageSearch search = prepareSearch();
+    List<String> topics = question.topic == null ? chooseTopics(search) : List.of(question.topic);
     topicCount = topics.size();
-
     for (String topic : topics) {
-      String reasonToEnd = reasonToEnd();
+      String reasonToEnd = reasonToEnd(search);
       if (reasonToEnd != null) {
         skip(
-            "topics " + String.join(", ", topics.subList(results.size(), topics.size())),
+            "topics " + String.join(", ", topics.subList(checked.size(), topics.size())),
             reasonToEnd);
         break;
       }
       showProgress(topic, 0, 0);
-      SearchResult result = searchTopic(topic);
-      addMessages(FoundMessage.allOf(topic, result, question.term, knowsAllDeadLetterTopics));
-      results.add(new TopicResult(topic, result.withoutSightings()));
+      List<String> groups =
+          named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic);
+      add(
+          search.search(
+              topic,
+              groups,
+              chooseDeadLetterTopics(topic, knowsAllDeadLetterTopics),
+              () -> connection));
     }
-    storeSearches.forEach(store -> store.reportLargeTables(this::skip));
+    search.listLargeTables().forEach(part -> skip(part.what(), part.why()));
   }
 
-  private void addMessages(List<FoundMessage> found) {
-    for (FoundMessage message : found) {
+  private void add(SearchResult result) {
+    for (FoundMessage message : result.messages()) {
       if (message.matchesOnlyByHeader() && messages.size() >= MAX_MESSAGES) {
         skip("further matches in headers", "too many messages match: " + remedy(Bound.MATCHES));
       } else {
         messages.add(message);
       }
     }
+    result.unchecked().forEach(part -> unchecked.add(new Omission(part, result.topic())));
+    notes.addAll(result.notes());
+    reachedBounds.addAll(result.reachedBounds());
+    checked.add(Map.entry(result.topic(), result.checked()));
   }
 
-  private void prepareStoreSearches() {
+  private MessageSearch prepareSearch() {
+    MessageMatcher ofAll =
+        new MessageMatcher(
+            SearchRequest.Criteria.asTyped(question.term, question.time),
+            OptionalInt.of(MAX_BODY_BYTES),
+            true);
+    MessageMatcher matcher =
+        question.messageId == null
+            ? ofAll
+            : ofAll.restrictTo(question.messageId, PageFormatter.MAX_BODY_BYTES);
     List<String> only = question.topic == null ? named.topics() : List.of(question.topic);
     Set<String> spellings = Set.copyOf(topology.spellings().inStores(only));
-    StoreSearch.Scope scope =
-        new StoreSearch.Scope(
+    return new MessageSearch(
+        new SearchRequest(
             matcher,
-            topic -> only.isEmpty() || spellings.contains(topic),
+            question.join,
+            true,
             MAX_MATCHES_PER_PLACE,
-            timeLeft());
-    for (ConsoleStores.CachedStore one : stores.all()) {
-      String label = stores.all().size() == 1 ? "the store" : one.queryCache().displayAddress();
-      storeSearches.add(
-          StoreSearch.of(new Place.StoreName(one.index(), label), one.store(), scope, this));
-    }
+            question.newest,
+            DeadLetterAccess.OPERATION_TIMEOUT),
+        this,
+        stores.all().stream().map(ConsoleStores.CachedStore::store).toList(),
+        index -> stores.all().get(index).queryCache().displayAddress(),
+        topic -> only.isEmpty() || spellings.contains(topic));
   }
 
-  private Duration timeLeft() {
-    return Duration.ofNanos(deadlineNanos - System.nanoTime());
-  }
-
-  private @Nullable String reasonToEnd() {
+  private @Nullable String reasonToEnd(MessageSearch search) {
     if (cancelled) {
       return CANCELLED;
     }
     if (messages.stream().filter(one -> !one.matchesOnlyByHeader()).count() >= MAX_MESSAGES) {
       return "too many messages match: " + remedy(Bound.MATCHES);
     }
-    return deadlineNanos - System.nanoTime() < 0 ? "the time ended; " + remedy(Bound.TIME) : null;
+    return search.hasTimeLeft() ? null : "the time ended; " + remedy(Bound.TIME);
   }
 
   /** Lists topics, groups and dead letters anew, so that a stale list hides no message. */
@@ -225,11 +210,11 @@ final class ConsoleSearch implements SearchControl {
    * one. It adds the topics of those dead letters and, unless the operator has named the topics,
    * those with matches in stores.
    */
-  private List<String> chooseTopics() {
+  private List<String> chooseTopics(MessageSearch search) {
     // A topic is searched once, under any of its spellings.
     Set<String> topics = new TreeSet<>(Comparator.comparing(topology.spellings()::usual));
     if (named.topics().isEmpty()) {
-      storeSearches.forEach(store -> topics.addAll(store.findTopicsWithMatches()));
+      topics.addAll(search.findTopicsWithMatches());
     }
     topics.addAll(topology.topics());
     deadLetters.contentsByTopic().values().forEach(read -> topics.addAll(read.origins()));
@@ -293,7 +278,7 @@ final class ConsoleSearch implements SearchControl {
    * Chooses where the dead letters of a topic are searched. A topic that had none of them when it
    * was read may get its first during the search, if it has the name for that or no group.
    */
-  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(String topic) {
+  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(String topic, boolean areAllKnown) {
     List<String> own = deadLetterTopicsOf(topic);
     Predicate<String> isOther =
         dead ->
@@ -312,26 +297,11 @@ final class ConsoleSearch implements SearchControl {
         namedLikeDeadLetters.stream()
             .filter(dead -> isOther.test(dead) && !withoutLetters.containsKey(dead))
             .toList();
-    return new SearchRequest.DeadLetterTopics(own, others, withoutLetters);
-  }
-
-  private SearchResult searchTopic(String topic) {
-    SearchRequest request =
-        new SearchRequest(
-            topic,
-            matcher,
-            named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic),
-            chooseDeadLetterTopics(topic),
-            question.join,
-            true,
-            MAX_MATCHES_PER_PLACE,
-            question.newest,
-            timeLeft());
-    return MessageSearch.run(request, this, storeSearches, () -> connection);
+    return new SearchRequest.DeadLetterTopics(own, others, withoutLetters, areAllKnown);
   }
 
   void skip(String what, String why) {
-    unchecked.add(new SkippedCheck(what, why));
+    unchecked.add(new Omission(new SkippedCheck(what, why), ""));
   }
 
   void cancel() {

@@ -2,8 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.console.ConsoleSearch.Question;
-import io.bowline.cli.console.ConsoleSearch.TopicResult;
-import io.bowline.cli.console.ConsoleSearch.TypedTimes;
+import io.bowline.cli.find.FoundMessage;
 import io.bowline.cli.find.SearchControl.Bound;
 import io.bowline.cli.find.SearchRequest;
 import io.bowline.cli.find.TimeRange;
@@ -13,7 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,11 @@ final class SearchPages implements AutoCloseable {
   /** The running and the latest searches, the oldest first. */
   private final Map<String, Run> runsById = new LinkedHashMap<>();
 
-  private record Run(ConsoleSearch search, CompletableFuture<Instant> endedAt) {}
+  /**
+   * @param form the model of the form, as it was filled in
+   */
+  private record Run(
+      ConsoleSearch search, Map<String, Object> form, CompletableFuture<Instant> endedAt) {}
 
   SearchPages(
       DeadLetterAccess letters,
@@ -62,8 +65,9 @@ final class SearchPages implements AutoCloseable {
   ConsoleLink start(PageContext page) {
     String term = page.parameters.requiredAllowingBlank("q").strip();
     String topic = readField(page, "topic");
-    TypedTimes times = readTimes(page);
-    if ((term.isEmpty() && !times.range().isBounded()) || term.length() > MAX_TERM_CHARS) {
+    Map<String, Object> form = formModel(page);
+    TimeRange time = readTime(page, form);
+    if ((term.isEmpty() && !time.isBounded()) || term.length() > MAX_TERM_CHARS) {
       throw new Refusal(
           400,
           "Enter a key, an id or a text of up to %d characters, such as order-4711, or a time."
@@ -74,7 +78,7 @@ final class SearchPages implements AutoCloseable {
           400, "This console was started for other topics: " + String.join(", ", named.topics()));
     }
     long newest = RANGES.get(page.parameters.parseIndex("range", RANGES.size()));
-    return start(page, new Question(term, topic, times, newest, false, null));
+    return start(page, form, new Question(term, topic, time, newest, false, null));
   }
 
   private static @Nullable String readField(PageContext page, String name) {
@@ -82,64 +86,49 @@ final class SearchPages implements AutoCloseable {
     return value == null || value.isBlank() ? null : value.strip();
   }
 
-  private static TypedTimes readTimes(PageContext page) {
+  private static TimeRange readTime(PageContext page, Map<String, Object> form) {
     String since = readField(page, "since");
     String until = readField(page, "until");
-    String zone = readField(page, "zone");
     try {
-      return new TypedTimes(
-          since, until, zone, TimeRange.parse(since, until, zone, Instant.now()), null);
+      return TimeRange.parse(since, until, readField(page, "zone"), Instant.now());
     } catch (IllegalArgumentException unreadable) {
-      if (since == null && until == null) {
-        // The browser fills in its zone, which must not fail a search that has no time.
-        return new TypedTimes(
-            null,
-            null,
-            zone,
-            new TimeRange(null, null, ZoneId.systemDefault()),
-            unreadable.getMessage());
+      if (since != null || until != null) {
+        throw new Refusal(400, unreadable.getMessage() + ".");
       }
-      throw new Refusal(400, unreadable.getMessage() + ".");
+      // The browser fills in its zone, which must not fail a search that has no time.
+      form.put("refusal", PageFormatter.formatName(unreadable.getMessage()));
+      return new TimeRange(null, null, ZoneId.systemDefault());
     }
   }
 
   /** Repeats a search, and also reads the dead letters for which that counts as a delivery. */
   ConsoleLink repeatAsMember(PageContext page) {
-    Question asked = requireRun(page.parameters.required("run")).search.question;
+    Run run = requireRun(page.parameters.required("run"));
+    Question asked = run.search.question;
     return start(
         page,
+        run.form,
         new Question(
-            asked.term(), asked.topic(), asked.times(), asked.newest(), true, asked.messageId()));
+            asked.term(), asked.topic(), asked.time(), asked.newest(), true, asked.messageId()));
   }
 
   /** Repeats a search for one of its messages, of which a result keeps only a part. */
   ConsoleLink repeatForMessage(PageContext page) {
-    ConsoleSearch search = requireRun(page.parameters.required("run")).search;
+    Run run = requireRun(page.parameters.required("run"));
     FoundMessage message =
-        search.messages.get(page.parameters.parseIndex("message", search.messages.size()));
-    Question asked = search.question;
+        run.search.messages.get(page.parameters.parseIndex("message", run.search.messages.size()));
+    Question asked = run.search.question;
     return start(
         page,
+        run.form,
         new Question(
-            asked.term(),
-            message.topic(),
-            asked.times(),
-            asked.newest(),
-            asked.join(),
-            message.id()));
+            asked.term(), message.topic, asked.time(), asked.newest(), asked.join(), message.id));
   }
 
   /** Shows the form again, with what was typed and why it was refused. */
   static PageView refusedView(PageContext page, String reason) {
-    Map<String, Object> model = emptyFormModel(page.parameters.optional("range"));
-    model.putAll(
-        PageView.model(
-            "refusal", reason,
-            "term", page.parameters.optional("q"),
-            "rawTopic", page.parameters.optional("topic"),
-            "since", page.parameters.optional("since"),
-            "until", page.parameters.optional("until"),
-            "zone", page.parameters.optional("zone")));
+    Map<String, Object> model = formModel(page);
+    model.put("refusal", reason);
     return new PageView("search", "Search", model);
   }
 
@@ -149,11 +138,12 @@ final class SearchPages implements AutoCloseable {
     return linkToRun("/search", id);
   }
 
-  private ConsoleLink start(PageContext page, Question question) {
-    return submit(new ConsoleSearch(question, letters, stores, named, monitor.awaitTopology(page)));
+  private ConsoleLink start(PageContext page, Map<String, Object> form, Question question) {
+    return submit(
+        new ConsoleSearch(question, letters, stores, named, monitor.awaitTopology(page)), form);
   }
 
-  private synchronized ConsoleLink submit(ConsoleSearch search) {
+  private synchronized ConsoleLink submit(ConsoleSearch search, Map<String, Object> form) {
     List<Run> ended = runsById.values().stream().filter(run -> run.endedAt.isDone()).toList();
     if (runsById.size() - ended.size() >= MAX_RUNNING) {
       throw new Refusal(
@@ -172,7 +162,7 @@ final class SearchPages implements AutoCloseable {
               return Instant.now();
             });
     String id = ConsoleAccessGuard.randomSecret();
-    runsById.put(id, new Run(search, endedAt));
+    runsById.put(id, new Run(search, form, endedAt));
     return linkToRun("/search", id);
   }
 
@@ -197,15 +187,15 @@ final class SearchPages implements AutoCloseable {
     if (endedAt.isEmpty()) {
       page.markLoading();
     }
-    List<TopicResult> results = List.copyOf(search.results);
-    List<Map<String, Object>> messages = messageModels(page, search, id);
-    List<SkippedCheck> afterRange =
-        results.stream().flatMap(one -> one.found().unreadAfterRange().stream()).toList();
-    List<Map<String, Object>> unchecked =
-        uncheckedRows(page, search, results, messages.isEmpty() ? afterRange : List.of());
-    boolean offersJoin =
-        results.stream().anyMatch(one -> one.found().reachedBounds().contains(Bound.DELIVERY));
-    Map<String, Object> model = formModel(search.question);
+    List<Map<String, Object>> messages =
+        search.messages.stream()
+            .sorted(FoundMessage.BEST_FIRST)
+            .map(one -> messageModel(page, search, id, one))
+            .toList();
+    List<Map<String, Object>> unchecked = uncheckedRows(page, search);
+    boolean offersJoin = endedAt.isPresent() && search.reachedBounds.contains(Bound.DELIVERY);
+    TimeRange time = search.question.time();
+    Map<String, Object> model = new HashMap<>(run.form);
     model.putAll(
         PageView.model(
             "running",
@@ -214,10 +204,12 @@ final class SearchPages implements AutoCloseable {
             endedAt.map(PageFormatter::timeModel).orElse(null),
             "count",
             messages.isEmpty() ? null : PageFormatter.formatCount(messages.size(), "message"),
+            "period",
+            time.isBounded() ? time.describe() : null,
             "messages",
             messages,
             "notes",
-            afterRange.stream().map(part -> page.formatter.formatLine(part.toString())).toList(),
+            page.formatter.formatEachLine(List.copyOf(search.notes)),
             "joined",
             search.question.join(),
             "incomplete",
@@ -225,91 +217,62 @@ final class SearchPages implements AutoCloseable {
             "unchecked",
             unchecked,
             "join",
-            offersJoin && endedAt.isPresent() ? linkToRun("/search/join", id) : null,
+            offersJoin ? linkToRun("/search/join", id) : null,
             "checked",
-            results.stream().map(one -> checkedRow(page, one)).toList()));
+            search.checked.stream()
+                .map(one -> checkedRow(page, one.getKey(), one.getValue()))
+                .toList()));
     return new PageView("search", "Search", model);
   }
 
-  /**
-   * Lists the matches by id or key first and those by a header last, each with the newest first.
-   */
-  private static List<Map<String, Object>> messageModels(
-      PageContext page, ConsoleSearch search, String runId) {
-    List<FoundMessage> ranked = new ArrayList<>(search.messages);
-    ranked.sort(
-        Comparator.comparing(FoundMessage::isExact)
-            .thenComparing(one -> !one.matchesOnlyByHeader())
-            .thenComparing(FoundMessage::firstSeen)
-            .reversed());
-    List<Map<String, Object>> models = new ArrayList<>();
-    for (FoundMessage message : ranked) {
-      Map<String, Object> model =
-          message.toModel(page.formatter, search.question.times().range().zone());
-      if (search.question.messageId() == null) {
-        model.put(
-            "more",
-            linkToRun("/search/message", runId)
-                .withParameter("message", search.messages.indexOf(message)));
-      }
-      models.add(model);
+  private static Map<String, Object> messageModel(
+      PageContext page, ConsoleSearch search, String runId, FoundMessage message) {
+    Map<String, Object> model =
+        new FoundMessageView(message, page.formatter, search.question.time().zone()).toModel();
+    if (search.question.messageId() == null) {
+      model.put(
+          "more",
+          linkToRun("/search/message", runId)
+              .withParameter("message", search.messages.indexOf(message)));
     }
-    return models;
-  }
-
-  private static Map<String, Object> formModel(Question question) {
-    TypedTimes times = question.times();
-    Map<String, Object> model = emptyFormModel(String.valueOf(RANGES.indexOf(question.newest())));
-    model.putAll(
-        PageView.model(
-            "term",
-            question.term(),
-            "rawTopic",
-            question.topic(),
-            "since",
-            times.since(),
-            "until",
-            times.until(),
-            "zone",
-            times.zone(),
-            "refusal",
-            PageFormatter.formatName(times.zoneError()),
-            "period",
-            times.range().isBounded() ? times.range().describe() : null));
     return model;
   }
 
-  private static Map<String, Object> emptyFormModel(@Nullable String chosenRange) {
+  private static Map<String, Object> formModel(PageContext page) {
     List<Map<String, Object>> ranges = new ArrayList<>();
     for (long range : RANGES) {
       String index = String.valueOf(ranges.size());
       ranges.add(
           PageView.model(
-              "index",
-              index,
-              "size",
-              PageFormatter.formatNumber(range),
-              "chosen",
-              index.equals(chosenRange)));
+              "index", index,
+              "size", PageFormatter.formatNumber(range),
+              "chosen", index.equals(page.parameters.optional("range"))));
     }
-    return PageView.model("searching", true, "ranges", ranges, "ownZone", ZoneId.systemDefault());
+    return PageView.model(
+        "searching", true,
+        "term", readField(page, "q"),
+        "rawTopic", readField(page, "topic"),
+        "since", readField(page, "since"),
+        "until", readField(page, "until"),
+        "zone", readField(page, "zone"),
+        "ownZone", ZoneId.systemDefault(),
+        "ranges", ranges);
   }
 
   private static Map<String, Object> progressModel(ConsoleSearch search, String id) {
     ConsoleSearch.Progress now = search.progress();
-    boolean counted = now != null && now.total() > 0;
     String step =
         now == null
             ? "Listing the topics and their dead letters"
             : "Topic %d of %d: %s"
                 .formatted(
-                    Math.min(search.results.size() + 1, search.topicCount()),
+                    Math.min(search.checked.size() + 1, search.topicCount()),
                     search.topicCount(),
                     PageFormatter.formatName(now.topic()));
     return PageView.model(
         "step", search.isCancelled() ? "Cancelling" : step,
         "read",
-            now == null || !counted
+            now == null || now.total() == 0
                 ? null
                 : PageView.model(
                     "done", now.done(),
@@ -322,19 +285,10 @@ final class SearchPages implements AutoCloseable {
   }
 
   /** Lists what was not searched. A part that is missing in several topics has one row. */
-  private static List<Map<String, Object>> uncheckedRows(
-      PageContext page,
-      ConsoleSearch search,
-      List<TopicResult> results,
-      List<SkippedCheck> further) {
+  private static List<Map<String, Object>> uncheckedRows(PageContext page, ConsoleSearch search) {
     Map<SkippedCheck, List<String>> topicsByPart = new LinkedHashMap<>();
-    search.unchecked.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
-    for (TopicResult result : results) {
-      for (SkippedCheck part : result.found().unchecked()) {
-        topicsByPart.computeIfAbsent(part, first -> new ArrayList<>()).add(result.topic());
-      }
-    }
-    further.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
+    search.unchecked.forEach(
+        one -> topicsByPart.computeIfAbsent(one.part(), _ -> new ArrayList<>()).add(one.topic()));
     List<Map<String, Object>> rows = new ArrayList<>();
     topicsByPart.forEach((part, topics) ->
         rows.add(
@@ -348,11 +302,11 @@ final class SearchPages implements AutoCloseable {
     return rows;
   }
 
-  private static Map<String, Object> checkedRow(PageContext page, TopicResult result) {
-    List<String> parts = result.found().checked();
+  private static Map<String, Object> checkedRow(
+      PageContext page, String topic, List<String> parts) {
     return PageView.model(
         "topic",
-        PageFormatter.formatName(result.topic()),
+        PageFormatter.formatName(topic),
         "parts",
         parts.isEmpty() ? "nothing" : page.formatter.formatLine(String.join("; ", parts)));
   }

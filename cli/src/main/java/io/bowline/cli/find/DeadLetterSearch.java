@@ -2,8 +2,9 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
+import io.bowline.cli.find.BestMatches.Match;
 import io.bowline.cli.find.MessageMatcher.Fit;
-import io.bowline.cli.find.Place.Fate;
+import io.bowline.cli.find.Place.State;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -16,20 +17,14 @@ import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Loss;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +35,6 @@ final class DeadLetterSearch {
 
   private final Bowline bowline;
   private final SearchFindings findings;
-  private final TimeLimitedTopicReader scan;
   private final String deadLetterTopic;
   private final boolean isOwn;
   private final TopicSearch searchedTopic;
@@ -48,92 +42,19 @@ final class DeadLetterSearch {
   /** The groups of the searched topic. */
   private final Set<String> knownGroups;
 
-  /** The letters that match the search. */
-  private final Pass matches;
+  /** The letters that the current read has found. */
+  private BestMatches letters;
 
-  private final BestMatches<Letter> messagesOfOtherClients;
+  private final BestMatches messagesOfOtherClients;
+
+  /** The messages whose letters the current read looks for; null for those that match. */
+  private @Nullable Set<String> onlyIds;
 
   /** What the topic had when it was last read to its end; null if it was not. */
   private @Nullable TopicFingerprint fingerprint;
 
   private boolean isForSearchedTopic;
   private boolean leftOutByTime;
-  private long readCount;
-
-  /** Identifies a dead letter, also among the copies that replays have written back. */
-  private record LetterIdentity(String id, String group, int replays, String failedAt) {
-    static LetterIdentity of(Received letter, String defaultGroup) {
-      Map<String, String> headers = letter.headers();
-      return new LetterIdentity(
-          letter.id(),
-          headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup),
-          DeadLetterHeaderReader.replayCount(letter),
-          headers.getOrDefault(DeadLetterHeaders.AT, ""));
-    }
-  }
-
-  private record Letter(
-      LetterIdentity identity,
-      Fit fit,
-      long index,
-      Optional<String> key,
-      @Nullable Instant since,
-      String reason,
-      Set<String> headerIds,
-      Supplier<Sighting.Content> content) {
-    static final Comparator<Letter> OLDEST_FIRST =
-        Comparator.comparing((Letter one) -> Objects.requireNonNullElse(one.since, Instant.MIN))
-            .thenComparingLong(Letter::index);
-    static final Comparator<Letter> WORST_FIRST =
-        Comparator.comparing(Letter::fit).thenComparing(OLDEST_FIRST);
-  }
-
-  /** What one read of the topic looks for, and has found. */
-  private static final class Pass {
-    final Map<LetterIdentity, Letter> letters = new HashMap<>();
-    final NavigableSet<Letter> worstFirst = new TreeSet<>(Letter.WORST_FIRST);
-
-    /** The letters that their groups have neither replayed nor discarded. */
-    final Set<LetterIdentity> unsettled = new HashSet<>();
-
-    /** The groups whose unsettled dead letters have all been read. */
-    final Set<String> fullyReadGroups = new HashSet<>();
-
-    final BiFunction<Received, LetterIdentity, Fit> filter;
-    final Function<Received, Supplier<Sighting.Content>> contentOf;
-    final int limit;
-    boolean overflowed;
-
-    Pass(
-        BiFunction<Received, LetterIdentity, Fit> filter,
-        Function<Received, Supplier<Sighting.Content>> contentOf,
-        int limit) {
-      this.filter = filter;
-      this.contentOf = contentOf;
-      this.limit = limit;
-    }
-
-    void offer(Letter letter, boolean isUnsettled) {
-      if (letters.putIfAbsent(letter.identity, letter) == null) {
-        worstFirst.add(letter);
-      }
-      if (isUnsettled) {
-        unsettled.add(letter.identity);
-      }
-      if (letters.size() > limit) {
-        LetterIdentity worst = Objects.requireNonNull(worstFirst.pollFirst()).identity;
-        letters.remove(worst);
-        unsettled.remove(worst);
-        overflowed = true;
-      }
-    }
-
-    /** If a letter's group could not be read, it is unknown whether the letter was settled. */
-    boolean isRemoved(Letter letter) {
-      return fullyReadGroups.contains(letter.identity.group)
-          && !unsettled.contains(letter.identity);
-    }
-  }
 
   /**
    * @param isOwn whether the topic is known to be for the searched one, and not only named like
@@ -142,24 +63,18 @@ final class DeadLetterSearch {
   DeadLetterSearch(
       Bowline bowline,
       SearchFindings findings,
-      TimeLimitedTopicReader scan,
       String deadLetterTopic,
       boolean isOwn,
       TopicSearch searchedTopic) {
     this.bowline = bowline;
     this.findings = findings;
-    this.scan = scan;
     this.deadLetterTopic = deadLetterTopic;
     this.isOwn = isOwn;
     this.searchedTopic = searchedTopic;
     this.knownGroups = searchedTopic.groups();
     int limit = findings.request.maxMatches();
-    this.matches =
-        new Pass(
-            (letter, identity) -> matchInRangeOfTime(letter),
-            findings.request.matcher()::contentOf,
-            limit);
-    this.messagesOfOtherClients = new BestMatches<>(Letter.WORST_FIRST, limit);
+    this.letters = new BestMatches(BestMatches.OLDEST_FIRST, true, limit);
+    this.messagesOfOtherClients = new BestMatches(BestMatches.OLDEST_FIRST, true, limit);
     this.isForSearchedTopic =
         isOwn
             || knownGroups.stream()
@@ -172,26 +87,13 @@ final class DeadLetterSearch {
     return isForSearchedTopic;
   }
 
-  /** Finds the newest matching letters. */
+  /** Adds the newest matching letters to the findings. */
   void read() {
-    read(matches, this::recordOfOtherClient);
-    matches.letters.keySet().forEach(letter -> findings.follow(letter.id));
-    if (matches.overflowed || messagesOfOtherClients.hasOverflowed()) {
+    readLetters();
+    messagesOfOtherClients.stream().map(Match::toSighting).forEach(findings::add);
+    if (letters.hasOverflowed() || messagesOfOtherClients.hasOverflowed()) {
       findings.recordLimitExceeded(partName(), "newest");
     }
-  }
-
-  private Fit matchInRangeOfTime(Received letter) {
-    Fit fit = findings.fit(letter);
-    if (fit == Fit.NONE || findings.request.criteria().time().mayContain(failedAt(letter))) {
-      return fit;
-    }
-    leftOutByTime = true;
-    return Fit.NONE;
-  }
-
-  private static @Nullable Instant failedAt(Received letter) {
-    return DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null);
   }
 
   /** Replaces {@link #read} for a topic that had no letter of the searched one in this state. */
@@ -204,34 +106,22 @@ final class DeadLetterSearch {
    * read, or the limit, the range of time or a correction may have hidden them.
    */
   void addLeftOutLettersOf(Set<String> ids) {
-    if (ids.isEmpty()
-        || !(matches.overflowed || leftOutByTime || mayMissCorrection() || hasChanged())) {
+    // Without a cursor, each read counts as a delivery, and the limit has been reported.
+    boolean mayMissLetters =
+        leftOutByTime
+            || (fingerprint != null && (letters.hasOverflowed() || findings.mayMissOtherBodies()));
+    if (ids.isEmpty() || !(mayMissLetters || hasChanged())) {
       return;
     }
-    Pass byId =
-        new Pass(
-            (letter, identity) ->
-                ids.contains(identity.id) && !matches.letters.containsKey(identity)
-                    ? Fit.FOUND_ELSEWHERE
-                    : Fit.NONE,
-            letter -> () -> Sighting.Content.NONE, // the topic's copy shows it
-            matches.limit * SearchFindings.MAX_FAILURES_PER_MESSAGE);
-    read(byId, (ofOtherClient, cursor) -> {});
-    if (byId.overflowed) {
+    onlyIds = ids;
+    letters =
+        new BestMatches(
+            BestMatches.OLDEST_FIRST, true, ids.size() * SearchFindings.MAX_FAILURES_PER_MESSAGE);
+    readLetters();
+    if (letters.hasOverflowed()) {
       findings.recordIncomplete(Evidence.DEAD_LETTERS);
       findings.recordLimitExceeded(partName(), "newest");
     }
-    // Such a letter may have been replayed after the searched topic was read.
-    addLetters(byId, Fate.REPLAYED_OR_DISCARDED);
-  }
-
-  /** A replay that has failed again may have a corrected body, which lacks the searched text. */
-  private boolean mayMissCorrection() {
-    return findings.request.criteria().text() != null
-        && findings
-            .sightings()
-            .anyMatch(one ->
-                one.place() instanceof Place.Group at && at.acknowledged() && at.replays() > 0);
   }
 
   /** A topic that cannot be compared is reported as not checked, and counts as unchanged. */
@@ -259,24 +149,36 @@ final class DeadLetterSearch {
   }
 
   /** Finds the letters that the broker retains, and then asks which their groups still have. */
-  private void read(Pass pass, BiConsumer<Received, BacklogCursor> otherMessages) {
+  private void readLetters() {
     boolean needsGroups =
-        findings
-            .attempt(partName(), DEAD_LETTERS, () -> !readIfBrowsable(pass, otherMessages))
-            .orElse(false);
+        findings.attempt(partName(), DEAD_LETTERS, () -> !readIfBrowsable()).orElse(false);
     Collection<String> groups =
         needsGroups
             ? listGroupsToRead()
-            : pass.letters.keySet().stream().map(LetterIdentity::group).toList();
+            : letters.stream().map(one -> placeOf(one).group()).toList();
+    Set<String> fullyReadGroups = new HashSet<>();
     for (String group : new TreeSet<>(groups)) {
       findings.searchPart(
           "dead letters of %s in %s".formatted(group, deadLetterTopic),
           needsGroups ? DEAD_LETTERS : Set.of(),
           () -> {
-            readUnsettledLetters(pass, group);
-            pass.fullyReadGroups.add(group);
+            readUnsettledLetters(group);
+            fullyReadGroups.add(group);
           });
     }
+    for (Match match : letters.stream().toList()) {
+      Place.DeadLetter place = placeOf(match);
+      findings.addHeaderIds(match.seen().id(), match.headerIds());
+      // If a letter's group could not be read, it is unknown whether the letter was settled.
+      findings.addIfNew(
+          match
+              .toSighting()
+              .in(fullyReadGroups.contains(place.group()) ? place : place.in(State.DEAD_LETTER)));
+    }
+  }
+
+  private static Place.DeadLetter placeOf(Match letter) {
+    return (Place.DeadLetter) letter.seen().place();
   }
 
   /** Lists the groups that may have letters here, on a broker that shows them only by group. */
@@ -327,17 +229,16 @@ final class DeadLetterSearch {
    * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
    * lane than its key.
    *
-   * @param otherMessages receives those without the headers of a dead letter
    * @return false if the broker has no cursor
    */
-  private boolean readIfBrowsable(Pass pass, BiConsumer<Received, BacklogCursor> otherMessages) {
+  private boolean readIfBrowsable() {
     try (BacklogCursor cursor = openCursor().orElse(null)) {
       if (cursor == null) {
         return false;
       }
       cursor.rewind(null);
       fingerprint =
-          scan.read(
+          findings.reader.read(
               deadLetterTopic,
               cursor,
               message -> {
@@ -345,9 +246,9 @@ final class DeadLetterSearch {
                 if (headers.containsKey(DeadLetterHeaders.GROUP)
                     && headers.containsKey(DeadLetterHeaders.TOPIC)
                     && !EarlierLetterHeaders.isReturnedMessage(message)) {
-                  recordIfMatching(pass, message, null);
-                } else {
-                  otherMessages.accept(message, cursor);
+                  recordIfMatching(message, "", State.REPLAYED_OR_DISCARDED);
+                } else if (isOwn && onlyIds == null && findings.request.criteria().text() != null) {
+                  recordOfOtherClient(message, cursor.storedAt(message).orElse(null));
                 }
               });
     }
@@ -355,27 +256,23 @@ final class DeadLetterSearch {
     return true;
   }
 
-  private void recordOfOtherClient(Received message, BacklogCursor cursor) {
-    if (!isOwn || findings.request.criteria().text() == null) {
-      return;
-    }
+  private void recordOfOtherClient(Received message, @Nullable Instant storedAt) {
     Fit fit = findings.fit(message);
-    Instant storedAt = cursor.storedAt(message).orElse(null);
-    if (fit != Fit.NONE && findings.request.criteria().time().mayContain(storedAt)) {
+    if (fit != Fit.NONE && findings.isInRange(message, storedAt)) {
+      Place place =
+          new Place.AmongDeadLetters(
+              State.STORED, deadLetterTopic + ", without the headers of a dead letter");
       messagesOfOtherClients.offer(
-          new Letter(
-              new LetterIdentity(message.id(), "", 0, ""),
-              fit,
-              readCount++,
-              message.key(),
-              storedAt,
-              "",
-              Set.of(),
-              findings.request.matcher().contentOf(message)));
+          message.origin(),
+          fit,
+          new Sighting(place, message, storedAt),
+          findings.request.matcher().contentOf(message, false),
+          Set.of());
     }
   }
 
-  private void readUnsettledLetters(Pass pass, String group) {
+  private void readUnsettledLetters(String group) {
+    TimeLimitedTopicReader scan = findings.reader;
     String reader = ReplayBuilder.reader(group);
     Optional<BacklogCursor> cursor = bowline.admin().browse(deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
@@ -391,9 +288,10 @@ final class DeadLetterSearch {
         () ->
             bowline
                 .replay(deadLetterTopic, group)
-                .where(letter -> match(pass, letter, LetterIdentity.of(letter, group)) != Fit.NONE)
+                .where(letter -> fit(letter, group) != Fit.NONE)
                 .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
-                .read(scan.timeLeft(), letter -> recordIfMatching(pass, letter, group));
+                .read(
+                    scan.timeLeft(), letter -> recordIfMatching(letter, group, State.DEAD_LETTER));
     DeadLetterSummary read =
         cursor.isPresent()
             ? reading.get()
@@ -411,70 +309,53 @@ final class DeadLetterSearch {
   }
 
   /**
-   * @param unsettledIn the group that was seen to still have the letter; null if none was asked
+   * @param defaultGroup for a letter that names none
+   * @param state a later read of the group's own letters replaces it
    */
-  private void recordIfMatching(Pass pass, Received letter, @Nullable String unsettledIn) {
-    LetterIdentity identity =
-        LetterIdentity.of(letter, Objects.requireNonNullElse(unsettledIn, ""));
-    Fit fit = match(pass, letter, identity);
-    if (fit != Fit.NONE) {
-      pass.offer(
-          new Letter(
-              identity,
-              fit,
-              readCount++,
-              letter.key(),
-              failedAt(letter),
-              LogSafeText.truncateAndEscape(
-                  letter.headers().getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS),
-              SearchFindings.otherRecordedIds(letter),
-              pass.contentOf.apply(letter)),
-          unsettledIn != null);
+  private void recordIfMatching(Received letter, String defaultGroup, State state) {
+    Fit fit = fit(letter, defaultGroup);
+    if (fit == Fit.NONE) {
+      return;
     }
+    String group = letter.headers().getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
+    int replays = DeadLetterHeaderReader.replayCount(letter);
+    String reason =
+        LogSafeText.truncateAndEscape(
+            letter.headers().getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
+    letters.offer(
+        Arrays.asList(letter.id(), group, replays, failedAt(letter)), // a replay may write it back
+        fit,
+        new Sighting(
+            new Place.DeadLetter(deadLetterTopic, null, group, replays, state, reason),
+            letter,
+            failedAt(letter)),
+        // Letters by id are many, and other places show their bodies.
+        onlyIds == null
+            ? findings.request.matcher().contentOf(letter, false)
+            : () -> Sighting.Content.NONE,
+        SearchFindings.otherRecordedIds(letter));
   }
 
-  /** Applies the filter of a pass to a letter, if that is one of the searched topic. */
-  private Fit match(Pass pass, Received letter, LetterIdentity identity) {
-    String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, "");
-    if (identity.group.isBlank() || !findings.spellings.areSame(findings.request.topic(), origin)) {
+  private Fit fit(Received letter, String defaultGroup) {
+    Map<String, String> headers = letter.headers();
+    if (headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup).isBlank()
+        || !findings.spellings.areSame(
+            findings.topic, headers.getOrDefault(DeadLetterHeaders.TOPIC, ""))) {
       return Fit.NONE;
     }
     isForSearchedTopic = true;
-    return pass.filter.apply(letter, identity);
-  }
-
-  /** Adds the matches to the findings. The searched topic must have been read first. */
-  void addMatchesToFindings() {
-    addLetters(matches, Fate.DISCARDED);
-    messagesOfOtherClients.stream()
-        .sorted(Letter.OLDEST_FIRST)
-        .forEach(message -> add(message, new Place.AmongDeadLetters(deadLetterTopic)));
-  }
-
-  /**
-   * @param withoutReplay the fate of a removed letter of which the searched topic had no replay
-   */
-  private void addLetters(Pass pass, Fate withoutReplay) {
-    for (Letter letter : pass.worstFirst.stream().sorted(Letter.OLDEST_FIRST).toList()) {
-      LetterIdentity of = letter.identity;
-      Fate fate =
-          pass.isRemoved(letter)
-              ? searchedTopic.fateOfRemovedLetter(of.id, of.group, of.replays)
-              : Fate.KEPT;
-      findings.addHeaderIds(of.id, letter.headerIds);
-      add(
-          letter,
-          new Place.DeadLetter(
-              deadLetterTopic,
-              of.group,
-              of.replays,
-              fate == Fate.DISCARDED ? withoutReplay : fate,
-              letter.reason));
+    if (onlyIds != null) {
+      return onlyIds.contains(letter.id()) ? Fit.FOUND_ELSEWHERE : Fit.NONE;
     }
+    Fit fit = findings.fit(letter);
+    if (fit == Fit.NONE || findings.isInRange(letter, failedAt(letter))) {
+      return fit;
+    }
+    leftOutByTime = true;
+    return Fit.NONE;
   }
 
-  private void add(Letter letter, Place place) {
-    findings.add(
-        new Sighting(place, letter.identity.id, letter.key, letter.since, letter.content.get()));
+  private static @Nullable Instant failedAt(Received letter) {
+    return DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null);
   }
 }

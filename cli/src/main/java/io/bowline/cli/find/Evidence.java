@@ -2,7 +2,7 @@
 package io.bowline.cli.find;
 
 /** What a search must have read completely before the lack of a finding there means anything. */
-public enum Evidence {
+enum Evidence {
   /** The topic, from its oldest retained message on. */
   EARLIER_MESSAGES,
   DEAD_LETTERS,

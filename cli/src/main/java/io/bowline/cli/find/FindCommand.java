@@ -13,7 +13,6 @@ import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.SearchText;
@@ -49,7 +48,8 @@ import picocli.CommandLine.Parameters;
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
       "KEPT is a sent message that its outbox keeps. Where a group's inbox lacks it, it is"
           + " MISSING,",
-      "or NOT_APPLIED with the verdict of bowline reconcile as its REASON.",
+      "or NOT_APPLIED with the verdict of bowline reconcile as its REASON. In a group without an",
+      "inbox it is MISSING if a gap has it, and UNKNOWN if no place says what the group did.",
       "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it was stored, or failed.",
       "It is in UTC, or in the zone of a range of time.",
       "ACKNOWLEDGED is only the group's position, and APPLIED only a record of the id. A group's",
@@ -60,7 +60,8 @@ import picocli.CommandLine.Parameters;
       "find the record of a group with an idHeader by --id HEADER=VALUE.",
       "Exit status 1 if nothing was found or something was not checked.",
       "JSON: topic, complete, places[] with id, key, state, group, at, where, reason, verdict,",
-      "type; checked[]; unchecked[] with what, why; notes[]. With --bodies a place has body,",
+      "type, correction; checked[]; unchecked[] with what, why; notes[]. With --bodies a place has"
+          + " body,",
       "encoding, bytes, cut and the matching header, and with --pretty excerpt.",
       "A place in the topic has its time in storedAt.",
       "",
@@ -104,6 +105,11 @@ public final class FindCommand extends Subcommand.BrokerCommand {
 
   @Option(names = "--headers", description = "Also finds --text in the values of headers.")
   private boolean inHeaders;
+
+  @Option(
+      names = "--keys",
+      description = "Also finds --text in keys, and in ids if it has 8 characters.")
+  private boolean inKeys;
 
   @Option(
       names = "--since",
@@ -211,38 +217,25 @@ public final class FindCommand extends Subcommand.BrokerCommand {
             () -> storeOptions.createConnectors(terminal, brokerOptions.timeout()));
     try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
       SearchResult found = search(request, stores, stop);
-      List<SkippedCheck> unchecked = new ArrayList<>(found.unchecked());
-      if (found.sightings().isEmpty()) {
-        found.unreadAfterRange().ifPresent(unchecked::add);
-      }
-      if (stores.isEmpty() && found.sightings().isEmpty()) {
-        unchecked.add(new SkippedCheck("outboxes, retry stores and inboxes", "give --store"));
-      }
-      new FindReport(output, credentials, request, found, unchecked, notesOn(found, stores))
+      new FindReport(output, credentials, request.criteria().time(), found, adviseOn(found))
           .print();
       return found.exitStatus();
     }
   }
 
-  /** What the answer leaves out, although that does not make it incomplete. */
-  private List<String> notesOn(SearchResult found, List<StoreConnector> stores) {
-    List<String> notes = new ArrayList<>();
-    if (!found.sightings().isEmpty()) {
-      found.unreadAfterRange().ifPresent(part -> notes.add("Not read: " + part));
-    } else if (mayBeLaidOut() && !jsonEscapes && !pretty) {
+  /** The notes of a result, and the options that might have found more. */
+  private List<String> adviseOn(SearchResult found) {
+    List<String> notes = new ArrayList<>(found.notes());
+    if (found.messages().isEmpty() && mayBeLaidOut() && !jsonEscapes && !pretty) {
       notes.add("Spaces were compared exactly. For a line of laid-out JSON, add --json-escapes");
     }
-
-    if (stores.isEmpty() && !found.sightings().isEmpty()) {
-      notes.add("Outboxes, retry stores and inboxes are searched with --store");
+    if (found.messages().isEmpty() && !inKeys) {
+      notes.add("A piece of a key or an id is found only by --text and --keys");
     }
-    if (!stores.isEmpty() && found.hasUnreadHeaders()) {
+    if (!storeOptions.isEmpty() && found.hasUnreadHeaders()) {
       notes.add(
           "Groups with an idHeader are checked only for messages that the broker shows."
               + " For others, give --id HEADER=VALUE");
-    }
-    if (stores.stream().anyMatch(store -> store.kind() == Store.Kind.SQL)) {
-      notes.add("The copies that an outbox keeps after sending (keepSent) are not searched");
     }
     return notes;
   }
@@ -255,27 +248,26 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       SearchRequest request, List<StoreConnector> stores, CommandStopSignal stop) {
     List<Bowline> connections = new ArrayList<>();
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      SearchControl control = new TerminalControl(progress, stop, readTimeout);
       Predicate<String> isTopic =
           name ->
               connections.isEmpty()
                   ? name.equals(topic)
-                  : NameSpellings.of(connections.get(0).admin()).areSame(name, topic);
-      StoreSearch.Scope scope =
-          new StoreSearch.Scope(request.matcher(), isTopic, limit, readTimeout);
-      List<StoreSearch> searches = new ArrayList<>();
-      for (int i = 0; i < stores.size(); i++) {
-        String label = stores.size() == 1 ? "the store" : "store " + (i + 1);
-        searches.add(StoreSearch.of(new Place.StoreName(i, label), stores.get(i), scope, control));
-      }
-      return MessageSearch.run(
-          request,
-          control,
-          searches,
-          () -> {
-            connections.add(brokerOptions.connect());
-            return connections.get(0);
-          });
+                  : NameSpellings.of(connections.getFirst().admin()).areSame(name, topic);
+      SearchRequest.DeadLetterTopics letters =
+          noDeadLetters || !namedDeadLetterTopics.isEmpty()
+              ? new SearchRequest.DeadLetterTopics(
+                  namedDeadLetterTopics.stream().distinct().toList(), List.of())
+              : null;
+      SearchControl control = new TerminalControl(progress, stop, readTimeout);
+      return new MessageSearch(request, control, stores, i -> "store " + (i + 1), isTopic)
+          .search(
+              topic,
+              groups,
+              letters,
+              () -> {
+                connections.add(brokerOptions.connect());
+                return connections.getFirst();
+              });
     } finally {
       connections.forEach(Bowline::close);
     }
@@ -325,8 +317,11 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     if (inHeaders) {
       leniency.add(Leniency.HEADERS);
     }
+    if (inKeys) {
+      leniency.add(Leniency.KEYS);
+    }
     if (text == null && !leniency.isEmpty()) {
-      throw new WrongUsage("--ignore-case, --json-escapes and --headers need --text");
+      throw new WrongUsage("--ignore-case, --json-escapes, --headers and --keys need --text");
     }
     return new SearchRequest.Criteria(
         id == null ? null : Names.required("message id", escapes.unescape(id)),
@@ -357,15 +352,10 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     WrongUsage.requireWithin("--last", newest, 1, Long.MAX_VALUE);
     WrongUsage.requireWithin("--bytes", bytes, 0, MAX_BODY_BYTES_PER_PLACE / limit);
     groups.forEach(group -> Names.required("group", group));
+    Names.required("topic", topic);
     return new SearchRequest(
-        Names.required("topic", topic),
         new MessageMatcher(
             criteria, showBodies ? OptionalInt.of(bytes) : OptionalInt.empty(), pretty),
-        groups,
-        noDeadLetters || !namedDeadLetterTopics.isEmpty()
-            ? new SearchRequest.DeadLetterTopics(
-                namedDeadLetterTopics.stream().distinct().toList(), List.of())
-            : null,
         joinReplayGroup,
         allLanes,
         limit,

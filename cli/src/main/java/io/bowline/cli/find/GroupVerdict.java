@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import io.bowline.cli.find.Place.State;
+import io.bowline.repair.engine.MessageVerdict;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -8,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** What a search can say that a group did with a message. Pure. */
-public enum GroupVerdict {
+enum GroupVerdict {
   /** The group has not acknowledged it. */
   WAITING,
   /** It is in the retry store, or became a dead letter. */
@@ -37,18 +39,15 @@ public enum GroupVerdict {
    * @param sameId all sightings with its id
    * @param searched what was searched completely
    */
-  public static Optional<GroupVerdict> of(
+  static Optional<GroupVerdict> of(
       Sighting subject, List<Sighting> sameId, Set<Evidence> searched) {
-    if (subject.place() instanceof Place.Group position) {
-      return Optional.of(judgePosition(position, sameId, searched));
-    }
-    if (subject.place() instanceof Place.Processed) {
-      return Optional.of(
-          isOfAnotherMessage(subject, sameId, searched) ? POSSIBLY_SKIPPED : APPLIED);
-    }
-    return subject.place().group() == null || subject.place() instanceof Place.Judged
-        ? Optional.empty()
-        : Optional.of(FAILED);
+    return switch (subject.place()) {
+      case Place.Group position -> Optional.of(judgePosition(position, sameId, searched));
+      case Place.Processed _ ->
+          Optional.of(isOfAnotherMessage(subject, sameId, searched) ? POSSIBLY_SKIPPED : APPLIED);
+      case Place.RetryStore _, Place.DeadLetter _ -> Optional.of(FAILED);
+      default -> Optional.of(UNKNOWN).filter(_ -> subject.place().state() == State.UNKNOWN);
+    };
   }
 
   private static GroupVerdict judgePosition(
@@ -59,16 +58,20 @@ public enum GroupVerdict {
         ofGroup.stream().filter(one -> one.place() instanceof Place.Processed).toList();
     if (!position.copy().reusesId()
         && records.stream().anyMatch(one -> !isOfAnotherMessage(one, sameId, searched))) {
-      return position.acknowledged() && hasLetter(position, ofGroup) ? FAILED : APPLIED;
+      return position.state() == State.ACKNOWLEDGED && hasLetter(position, ofGroup)
+          ? FAILED
+          : APPLIED;
     }
-    if (!position.acknowledged()) {
+    if (position.state() == State.WAITING) {
       return WAITING;
     }
     if (!records.isEmpty()) {
       return POSSIBLY_SKIPPED;
     }
     if (hasLetter(position, ofGroup)
-        || ofGroup.stream().anyMatch(one -> one.place() instanceof Place.RetryStore)) {
+        || ofGroup.stream().anyMatch(one -> one.place() instanceof Place.RetryStore)
+        || isJudged(ofGroup, position.group(), MessageVerdict.SET_ASIDE)
+        || isJudged(ofGroup, position.group(), MessageVerdict.DISCARDED)) {
       return FAILED;
     }
     return searched.containsAll(OUTCOMES) ? ACKNOWLEDGED : UNKNOWN;
@@ -82,26 +85,38 @@ public enum GroupVerdict {
                 && letter.replays() == position.replays());
   }
 
-  /** Whether each message that was sent with the id reuses it, or is younger than the record. */
+  private static boolean isJudged(List<Sighting> sameId, String group, MessageVerdict verdict) {
+    return sameId.stream()
+        .anyMatch(one ->
+            one.place() instanceof Place.Judged judged
+                && judged.group().equals(group)
+                && judged.verdict() == verdict);
+  }
+
+  /**
+   * Whether each message that was sent with the id reuses it, or is younger than the record. Clocks
+   * decide that only if no outbox keeps the message, so that the repair engine cannot.
+   */
   private static boolean isOfAnotherMessage(
       Sighting record, List<Sighting> sameId, Set<Evidence> searched) {
+    if (isJudged(sameId, String.valueOf(record.place().group()), MessageVerdict.REUSED_ID)) {
+      return true;
+    }
     Duration allowance =
         searched.contains(Evidence.EARLIER_MESSAGES)
             ? LARGE_CLOCK_DIFFERENCE
             : SMALL_CLOCK_DIFFERENCE;
-    Instant latest = record.since() == null ? Instant.MAX : record.since().plus(allowance);
-    List<Sighting> sent = sameId.stream().filter(GroupVerdict::isAsSent).toList();
+    boolean isKept = sameId.stream().anyMatch(one -> one.place().state() == State.KEPT);
+    Instant latest =
+        isKept || record.since() == null ? Instant.MAX : record.since().plus(allowance);
+    List<Sighting> sent =
+        sameId.stream()
+            .filter(one -> one.isUnsent() || (one.inTopic() != null && one.place().replays() == 0))
+            .toList();
     return !sent.isEmpty()
         && sent.stream()
             .allMatch(one ->
                 (one.inTopic() != null && one.inTopic().reusesId())
                     || (one.since() != null && one.since().isAfter(latest)));
-  }
-
-  /** Whether a sighting has the time of sending, and not that of a failure or a replay. */
-  private static boolean isAsSent(Sighting one) {
-    return one.place() instanceof Place.Scheduled
-        || one.place() instanceof Place.Outbox
-        || (one.inTopic() != null && one.place().replays() == 0);
   }
 }

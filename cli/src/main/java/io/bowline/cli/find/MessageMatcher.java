@@ -2,6 +2,8 @@
 package io.bowline.cli.find;
 
 import io.bowline.cli.find.SearchRequest.Criteria;
+import io.bowline.cli.find.SearchRequest.Leniency;
+import io.bowline.cli.find.Sighting.Version;
 import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
@@ -11,16 +13,19 @@ import io.bowline.cli.text.TypedSpellings;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.ResentCopies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /** Compares messages with the criteria of a search, and extracts what is shown. Immutable. */
@@ -33,14 +38,17 @@ public final class MessageMatcher {
 
   private static final int MAX_HEADER_CHARS = 255;
 
+  /** A shorter text is in generated ids by chance. */
+  private static final int MIN_PIECE_OF_ID = 8;
+
   /** How well a message fits the search, the worst first. */
-  enum Fit {
+  public enum Fit {
     NONE,
     /** The text is only in a header, which for a trace id is often chance. */
     HEADER,
     /** The text is only in a header, and the message was found in another place too. */
     HEADER_FOUND_ELSEWHERE,
-    /** The text is in its body. */
+    /** The text is in its body, or a piece of its key or id. */
     BODY,
     /** It is a copy of a message that was found in another place. */
     FOUND_ELSEWHERE,
@@ -57,7 +65,6 @@ public final class MessageMatcher {
 
   private final @Nullable HexSearchText hexDigits;
 
-  private final boolean searchesHeaders;
   private final OptionalInt bodyBytes;
   private final boolean withExcerpts;
   private final @Nullable String onlyId;
@@ -76,17 +83,14 @@ public final class MessageMatcher {
     this.bodyBytes = bodyBytes;
     this.withExcerpts = withExcerpts;
     this.onlyId = onlyId;
-    Set<SearchRequest.Leniency> leniency = criteria.leniency();
-    this.searchesHeaders = leniency.contains(SearchRequest.Leniency.HEADERS);
+    Set<Leniency> leniency = criteria.leniency();
     String text = criteria.text();
     Stream<String> typed =
         text != null && criteria.anyOf()
             ? Stream.of(text, undoDisplay(text)).filter(one -> !one.isEmpty())
             : Stream.ofNullable(text);
     this.spellings =
-        (leniency.contains(SearchRequest.Leniency.IGNORE_CASE)
-                ? typed.flatMap(TypedSpellings::of)
-                : typed)
+        (leniency.contains(Leniency.IGNORE_CASE) ? typed.flatMap(TypedSpellings::of) : typed)
             .distinct()
             .toList();
     this.texts =
@@ -94,8 +98,8 @@ public final class MessageMatcher {
             .map(one ->
                 new SearchText(
                     one,
-                    leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
-                    leniency.contains(SearchRequest.Leniency.JSON_ESCAPES)))
+                    leniency.contains(Leniency.IGNORE_CASE),
+                    leniency.contains(Leniency.JSON_ESCAPES)))
             .toList();
     this.hexDigits = text != null && criteria.anyOf() ? HexSearchText.of(text).orElse(null) : null;
   }
@@ -116,41 +120,47 @@ public final class MessageMatcher {
    * @param followedIds the messages whose copies match even if a correction has changed them
    */
   Fit fit(Received message, Set<String> followedIds) {
-    if (onlyId != null && !onlyId.equals(message.id())) {
+    String id = message.id();
+    return fit(id, message.key(), message.headers(), message.body(), followedIds.contains(id));
+  }
+
+  private Fit fit(
+      String id,
+      Optional<String> key,
+      Map<String, String> headers,
+      byte[] body,
+      boolean isFollowed) {
+    if (onlyId != null && !onlyId.equals(id)) {
       return Fit.NONE;
     }
     if (criteria.anyOf()) {
-      if (hasTermAsIdOrKey(message)) {
+      if (isTerm(id) || isTerm(key.orElse(""))) {
         return Fit.EXACT;
       }
-    } else if ((criteria.key() != null && !message.key().equals(Optional.of(criteria.key())))
-        || (criteria.id() != null && !message.id().equals(criteria.id()))) {
+    } else if ((criteria.key() != null && !key.equals(Optional.of(criteria.key())))
+        || (criteria.id() != null && !id.equals(criteria.id()))) {
       return Fit.NONE;
     } else if (texts.isEmpty()) {
       return Fit.EXACT;
     }
-    boolean isFollowed = followedIds.contains(message.id());
-    if (isInBody(message.body())) {
+    if (isInBody(body) || isInName(key.orElse(""), 1) || isInName(id, MIN_PIECE_OF_ID)) {
       return isFollowed ? Fit.FOUND_ELSEWHERE : Fit.BODY;
     }
-    if (findHeader(message.headers()) != null) {
+    if (findHeader(headers) != null) {
       return isFollowed ? Fit.HEADER_FOUND_ELSEWHERE : Fit.HEADER;
     }
     return isFollowed ? Fit.FOUND_ELSEWHERE : Fit.NONE;
   }
 
-  private boolean hasTermAsIdOrKey(Received message) {
-    for (String term : spellings) {
-      if (isName(term, message.id()) || isName(term, message.key().orElse(""))) {
-        return true;
-      }
-    }
-    return false;
+  /** A typed term has no blanks at its ends, and those of a name are invisible. */
+  private boolean isTerm(String name) {
+    return spellings.stream().anyMatch(name.strip()::equalsIgnoreCase);
   }
 
-  /** A typed term has no blanks at its ends, and those of a name are invisible. */
-  private static boolean isName(String term, String name) {
-    return term.equalsIgnoreCase(name) || term.equalsIgnoreCase(name.strip());
+  private boolean isInName(String name, int minLength) {
+    return criteria.leniency().contains(Leniency.KEYS)
+        && Objects.requireNonNull(criteria.text()).length() >= minLength
+        && texts.stream().anyMatch(text -> text.isIn(name));
   }
 
   private boolean isInBody(byte[] body) {
@@ -167,7 +177,7 @@ public final class MessageMatcher {
   }
 
   private Map.@Nullable Entry<String, String> findHeader(Map<String, String> headers) {
-    if (searchesHeaders) {
+    if (criteria.leniency().contains(Leniency.HEADERS)) {
       for (SearchText text : texts) {
         for (Map.Entry<String, String> header : headers.entrySet()) {
           if (isOfSender(header.getKey()) && text.isInHeader(header.getKey(), header.getValue())) {
@@ -184,38 +194,61 @@ public final class MessageMatcher {
     return !header.startsWith(DeadLetterHeaders.PREFIX) && !header.startsWith("bowline-replay");
   }
 
-  /** Extracts what is shown of a message, late if it is small: most matches are displaced. */
-  Supplier<Sighting.Content> contentOf(Received message) {
+  /**
+   * Extracts what is shown of a message, late if it is small: most matches are displaced.
+   *
+   * @param isCorrected whether its place records that its body was corrected
+   */
+  Supplier<Sighting.Content> contentOf(Received message, boolean isCorrected) {
     // The message itself is not kept, since it holds the client's record with all raw headers.
+    String id = message.id();
+    Optional<String> key = message.key();
+    Version version = isCorrected ? Version.CORRECTED : versionOf(message.headers());
     String type = message.type().map(MessageMatcher::shorten).orElse(null);
     byte[] body = message.body();
     Map<String, String> headers = new LinkedHashMap<>(message.headers());
     headers.keySet().removeIf(name -> !isOfSender(name));
+    Supplier<Sighting.Content> extraction =
+        () -> {
+          Map.Entry<String, String> header = findHeader(headers);
+          HeaderLines listed = listHeaders(withExcerpts ? headers : Map.of(), bodyBytes.orElse(0));
+          return new Sighting.Content(
+              fit(id, key, headers, body, false),
+              version,
+              checksumOf(body),
+              type,
+              header == null ? null : shorten(header.getKey() + ": " + header.getValue()),
+              listed.lines,
+              listed.isCut,
+              bodyBytes.isEmpty() ? null : BodyText.of(body, bodyBytes.getAsInt()),
+              withExcerpts
+                  ? BodyExcerpt.of(body, findTextIn(body), bodyBytes.orElse(0)).orElse(null)
+                  : null);
+        };
     long size = body.length;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       size += HEADER_OVERHEAD_BYTES + header.getKey().length() + header.getValue().length();
     }
     if (size <= MAX_RETAINED_BYTES) {
-      return () -> extractContent(type, headers, body);
+      return extraction;
     }
-    Sighting.Content content = extractContent(type, headers, body);
+    Sighting.Content content = extraction.get();
     return () -> content;
   }
 
-  private Sighting.Content extractContent(
-      @Nullable String type, Map<String, String> headers, byte[] body) {
-    Map.Entry<String, String> header = findHeader(headers);
-    HeaderLines listed = listHeaders(withExcerpts ? headers : Map.of(), bodyBytes.orElse(0));
-    return new Sighting.Content(
-        type,
-        header == null ? null : shorten(header.getKey() + ": " + header.getValue()),
-        header != null && !isInBody(body),
-        listed.lines,
-        listed.isCut,
-        bodyBytes.isEmpty() ? null : BodyText.of(body, bodyBytes.getAsInt()),
-        withExcerpts
-            ? BodyExcerpt.of(body, findTextIn(body), bodyBytes.orElse(0)).orElse(null)
-            : null);
+  static int checksumOf(byte[] body) {
+    CRC32 checksum = new CRC32();
+    checksum.update(body);
+    return (int) checksum.getValue();
+  }
+
+  static Version versionOf(Map<String, String> headers) {
+    if (headers.containsKey(DeadLetterHeaders.REPLAYS)) {
+      return Version.REPLAYED;
+    }
+    boolean isForOneGroup =
+        headers.getOrDefault(DeadLetterHeaders.REPLAY_FOR, "").endsWith(" " + ResentCopies.NO_RUN);
+    return isForOneGroup ? Version.RESENT : Version.AS_SENT;
   }
 
   private record HeaderLines(List<String> lines, boolean isCut) {}

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.repair.engine.MessageVerdict;
 import java.time.Instant;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Where a search has seen a message, with what only that kind of place knows of it. */
@@ -24,18 +27,12 @@ public sealed interface Place {
     DISCARDED,
     REPLAYED_OR_DISCARDED,
     APPLIED,
-    /** A kept message has no effect in a group, and is nowhere on its way. */
+    /** The message has no effect in a group, and is nowhere on its way. */
     MISSING,
-    /** A kept message has no effect in a group, and another verdict. */
-    NOT_APPLIED
-  }
-
-  /** What became of a dead letter. */
-  enum Fate {
-    KEPT,
-    REPLAYED,
-    DISCARDED,
-    REPLAYED_OR_DISCARDED
+    /** The message has no effect in a group, and another verdict. */
+    NOT_APPLIED,
+    /** The message was sent, and no place says what a group did with it. */
+    UNKNOWN
   }
 
   /**
@@ -49,7 +46,7 @@ public sealed interface Place {
   State state();
 
   /** Says where this is, for people. */
-  String describe();
+  String where();
 
   /** The group that has the message here; null before it has reached one. */
   default @Nullable String group() {
@@ -71,61 +68,18 @@ public sealed interface Place {
     return 0;
   }
 
-  /** The scheduled messages of an outbox. */
-  record Scheduled(StoreName store, String outbox, Instant due) implements Place {
-    @Override
-    public State state() {
-      return State.SCHEDULED;
-    }
-
-    @Override
-    public String describe() {
-      return "outbox " + outbox + " in " + store.label;
-    }
-  }
-
-  /** The messages of an outbox that no relay has sent. */
-  record Outbox(StoreName store, String outbox, String keyToken, boolean parked, String reason)
+  /** The scheduled, unsent or kept messages of an outbox. */
+  record Outbox(
+      StoreName store,
+      String outbox,
+      State state,
+      String keyToken,
+      @Nullable Instant due,
+      String reason)
       implements Place {
     @Override
-    public State state() {
-      return parked ? State.OUTBOX_PARKED : State.OUTBOX;
-    }
-
-    @Override
-    public String describe() {
+    public String where() {
       return "outbox " + outbox + " in " + store.label;
-    }
-  }
-
-  /** The messages that an outbox has sent and keeps. */
-  record Kept(StoreName store, String outbox) implements Place {
-    @Override
-    public State state() {
-      return State.KEPT;
-    }
-
-    @Override
-    public String describe() {
-      return "outbox " + outbox + " in " + store.label;
-    }
-  }
-
-  /** The verdict of a kept message that the inbox of a group does not have. */
-  record Judged(StoreName store, String group, MessageVerdict verdict) implements Place {
-    @Override
-    public State state() {
-      return verdict.severity() == MessageVerdict.Severity.LOSS ? State.MISSING : State.NOT_APPLIED;
-    }
-
-    @Override
-    public String describe() {
-      return "inbox in " + store.label;
-    }
-
-    @Override
-    public String reason() {
-      return verdict.label();
     }
   }
 
@@ -134,8 +88,15 @@ public sealed interface Place {
    *
    * @param reusesId whether a message with another body has this id, and may have come first
    * @param copyFor the group for which a repair has sent it; empty for none
+   * @param skippedBy the groups for which this copy is not meant
    */
-  record Topic(int lane, String position, int replays, boolean reusesId, String copyFor)
+  record Topic(
+      Received.Origin origin,
+      @Nullable Stamp stamp,
+      int replays,
+      boolean reusesId,
+      String copyFor,
+      Set<String> skippedBy)
       implements Place {
     @Override
     public State state() {
@@ -143,22 +104,22 @@ public sealed interface Place {
     }
 
     @Override
-    public String describe() {
+    public String where() {
       String copy = copyFor.isEmpty() ? "" : ", a copy for group " + copyFor;
-      return "lane %d, position %s%s".formatted(lane, position, replays > 0 ? ", a replay" : copy);
+      return "lane %d, position %s%s"
+          .formatted(origin.lane(), origin.position(), replays > 0 ? ", a replay" : copy);
+    }
+
+    Topic reusingId() {
+      return new Topic(origin, stamp, replays, true, copyFor, skippedBy);
     }
   }
 
   /** A position in the topic, before or behind that of a group. */
-  record Group(Topic copy, String group, boolean acknowledged) implements Place {
+  record Group(Topic copy, String group, State state) implements Place {
     @Override
-    public State state() {
-      return acknowledged ? State.ACKNOWLEDGED : State.WAITING;
-    }
-
-    @Override
-    public String describe() {
-      return copy.describe();
+    public String where() {
+      return copy.where();
     }
 
     @Override
@@ -171,79 +132,71 @@ public sealed interface Place {
    * The retry store.
    *
    * @param topic as the store spells it
-   * @param due null if the key is parked
    */
   record RetryStore(
-      StoreName store, String topic, String group, @Nullable Instant due, String reason)
+      StoreName store,
+      String topic,
+      String group,
+      State state,
+      @Nullable Instant due,
+      String reason)
       implements Place {
     @Override
-    public State state() {
-      return due == null ? State.RETRY_PARKED : State.RETRYING;
-    }
-
-    @Override
-    public String describe() {
+    public String where() {
       return "retry store in " + store.label;
     }
   }
 
-  /** The dead letters of a group. */
-  record DeadLetter(String topic, String group, int replays, Fate fate, String reason)
+  /**
+   * The dead letters of a group.
+   *
+   * @param recordedIn the store in which the group has recorded the letter; null at the broker
+   */
+  record DeadLetter(
+      String topic,
+      @Nullable StoreName recordedIn,
+      String group,
+      int replays,
+      State state,
+      String reason)
       implements Place {
     @Override
-    public State state() {
-      return switch (fate) {
-        case KEPT -> State.DEAD_LETTER;
-        case REPLAYED -> State.REPLAYED;
-        case DISCARDED -> State.DISCARDED;
-        case REPLAYED_OR_DISCARDED -> State.REPLAYED_OR_DISCARDED;
-      };
+    public String where() {
+      return recordedIn == null ? topic : "recorded letters in " + recordedIn.label;
     }
 
-    @Override
-    public String describe() {
-      return topic;
+    DeadLetter in(State other) {
+      return new DeadLetter(topic, recordedIn, group, replays, other, reason);
     }
   }
 
   /** A dead-letter topic, to which another client has sent the message. */
-  record AmongDeadLetters(String topic) implements Place {
-    @Override
-    public State state() {
-      return State.STORED;
-    }
-
-    @Override
-    public String describe() {
-      return topic + ", without the headers of a dead letter";
-    }
-  }
+  record AmongDeadLetters(State state, String where) implements Place {}
 
   /**
    * The ids that a group has processed.
    *
-   * @param inInbox whether an inbox has recorded the id, and not a dedupe store
-   * @param recordedAs the other id under which the message was recorded; null for its own
+   * @param recorder "inbox" or "dedupe store"
+   * @param reason names the id under which the message was recorded, unless that is its own
    */
-  record Processed(StoreName store, boolean inInbox, String group, @Nullable String recordedAs)
-      implements Place {
+  record Processed(StoreName store, String recorder, String group, String reason) implements Place {
     @Override
     public State state() {
       return State.APPLIED;
     }
 
-    public String recorder() {
-      return inInbox ? "inbox" : "dedupe store";
-    }
-
     @Override
-    public String describe() {
-      return recorder() + " in " + store.label;
-    }
-
-    @Override
-    public String reason() {
-      return recordedAs == null ? "" : "recorded as " + recordedAs;
+    public String where() {
+      return recorder + " in " + store.label;
     }
   }
+
+  /**
+   * What the records of a group say of a message that it has not applied.
+   *
+   * @param verdict that of the repair engine; null for a group that it cannot judge
+   */
+  record Judged(
+      String where, String group, State state, @Nullable MessageVerdict verdict, String reason)
+      implements Place {}
 }

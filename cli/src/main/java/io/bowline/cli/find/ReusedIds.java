@@ -2,10 +2,8 @@
 package io.bowline.cli.find;
 
 import io.bowline.engine.BoundedMap;
-import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.util.Map;
-import java.util.zip.CRC32;
 
 /**
  * Notices messages of a topic that have the same id and different bodies. Confined to one thread.
@@ -25,12 +23,10 @@ final class ReusedIds {
    * @return whether an earlier message has its id and another body
    */
   boolean recordAndCheck(Received message) {
-    if (message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
-      return false; // a replay keeps its id, also with a corrected body
+    if (MessageMatcher.versionOf(message.headers()) != Sighting.Version.AS_SENT) {
+      return false; // a replay or a resend keeps its id, also with a corrected body
     }
-    CRC32 checksum = new CRC32();
-    checksum.update(message.body());
-    FirstUse use = new FirstUse(message.origin().lane(), (int) checksum.getValue());
+    FirstUse use = new FirstUse(message.origin().lane(), MessageMatcher.checksumOf(message.body()));
     FirstUse first = firstUses.putIfAbsent(message.id(), use);
     if (first == null || first.bodyChecksum == use.bodyChecksum) {
       return false;

@@ -11,17 +11,18 @@ import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.transport.Loss;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,48 +34,80 @@ final class SearchFindings {
   static final int MAX_FAILURES_PER_MESSAGE = 20;
 
   final SearchRequest request;
+  final String topic;
+  final TimeLimitedTopicReader reader;
   final SearchControl control;
   final NameSpellings spellings;
 
   private final List<Sighting> sightings = new ArrayList<>();
 
+  private final Set<List<?>> identities = new HashSet<>();
+
   /** The ids of the messages found so far. */
   private final Set<String> followedIds = new HashSet<>();
 
   private final Set<String> checkedParts = new LinkedHashSet<>();
-  private final List<SkippedCheck> uncheckedParts = new ArrayList<>();
+  private final Set<SkippedCheck> uncheckedParts = new LinkedHashSet<>();
   private final Set<Evidence> searched = EnumSet.allOf(Evidence.class);
 
   /** By message id: the ids under which a group with an {@code idHeader} would record it. */
   private final Map<String, Set<String>> headerIdsByMessageId = new LinkedHashMap<>();
 
   private final Set<SearchControl.Bound> reachedBounds = EnumSet.noneOf(SearchControl.Bound.class);
-  private @Nullable SkippedCheck unreadAfterRange;
+
+  /** What counts as not checked only if nothing is found, with its note for the other case. */
+  private final Map<SkippedCheck, String> notesByOptionalPart = new LinkedHashMap<>();
+
   private int failureExitStatus = ExitStatus.OK;
 
-  SearchFindings(SearchRequest request, SearchControl control, NameSpellings spellings) {
+  SearchFindings(
+      SearchRequest request, String topic, TimeLimitedTopicReader reader, NameSpellings spellings) {
     this.request = request;
-    this.control = control;
+    this.topic = topic;
+    this.reader = reader;
+    this.control = reader.control;
     this.spellings = spellings;
   }
 
   /** The names under which stores may know the topic. */
   List<String> topicNamesInStores() {
-    return spellings.inStores(List.of(request.topic()));
+    return spellings.inStores(List.of(topic));
   }
 
   MessageMatcher.Fit fit(Received message) {
     return request.matcher().fit(message, followedIds);
   }
 
-  /** Lets later places match the copies of a message by its id. */
-  void follow(String messageId) {
-    followedIds.add(messageId);
+  /** The range of time selects messages, and hides no copy of one that was found elsewhere. */
+  boolean isInRange(Received message, @Nullable Instant at) {
+    return followedIds.contains(message.id()) || request.criteria().time().mayContain(at);
   }
 
+  /** Adds a sighting, and lets later places match the copies of its message by their id. */
   void add(Sighting sighting) {
     sightings.add(sighting);
-    follow(sighting.id());
+    followedIds.add(sighting.id());
+    identities.add(identityOf(sighting));
+  }
+
+  /** Adds what a second look has seen, unless the first one had it. */
+  void addIfNew(Sighting sighting) {
+    if (!identities.contains(identityOf(sighting))) {
+      add(sighting);
+    }
+  }
+
+  private static List<?> identityOf(Sighting one) {
+    return Arrays.asList(
+        one.id(), one.place().where(), one.place().group(), one.place().replays(), one.since());
+  }
+
+  /** Replaces each sighting, or removes it by returning null. */
+  void revise(Function<Sighting, @Nullable Sighting> revision) {
+    List<Sighting> revised =
+        sightings().flatMap(one -> Stream.ofNullable(revision.apply(one))).toList();
+    sightings.clear();
+    sightings.addAll(revised);
   }
 
   /** What was found so far, in the order of finding. */
@@ -82,44 +115,57 @@ final class SearchFindings {
     return sightings.stream();
   }
 
-  /** The messages of the topic that a group has acknowledged, and so may have moved elsewhere. */
-  Set<String> acknowledgedIds() {
+  /** The same, by the ids of the messages. */
+  Map<String, List<Sighting>> sightingsById() {
     return sightings()
-        .filter(one -> one.place() instanceof Place.Group position && position.acknowledged())
+        .collect(Collectors.groupingBy(Sighting::id, LinkedHashMap::new, Collectors.toList()));
+  }
+
+  /** The ids of the messages that have such a sighting. */
+  Set<String> idsWith(Predicate<Sighting> condition) {
+    return sightings()
+        .filter(condition)
         .map(Sighting::id)
-        .collect(Collectors.toSet());
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  /** The messages that have left their outboxes for the topic. */
+  Set<String> sentIds() {
+    return idsWith(one -> !one.isUnsent() && !(one.place() instanceof Place.AmongDeadLetters));
+  }
+
+  /** Whether a correction may have given a message a copy that lacks the searched text. */
+  boolean mayMissOtherBodies() {
+    return request.criteria().text() != null
+        && sightings()
+            .map(one -> one.content().version())
+            .anyMatch(one -> one != null && one != Sighting.Version.AS_SENT);
   }
 
   /** Adds the record of an inbox or dedupe store, for each message that has its id. */
-  void addProcessed(Place.Processed place, String recordedId, @Nullable Instant at) {
+  void addProcessed(
+      Place.StoreName store,
+      String recorder,
+      String group,
+      String recordedId,
+      @Nullable Instant at) {
     if (recordedId.equals(request.criteria().id()) || messageIds().contains(recordedId)) {
-      sightings.add(new Sighting(place, recordedId, keyOf(recordedId), at, Sighting.Content.NONE));
+      addRecord(new Place.Processed(store, recorder, group, ""), recordedId, at);
     }
-    Place underOtherId =
-        new Place.Processed(place.store(), place.inInbox(), place.group(), recordedId);
     headerIdsByMessageId.forEach((id, recordedIds) -> {
-      if (recordedIds.contains(recordedId) && !isFoundProcessed(id, place)) {
-        sightings.add(new Sighting(underOtherId, id, keyOf(id), at, Sighting.Content.NONE));
+      if (recordedIds.contains(recordedId)) {
+        addRecord(new Place.Processed(store, recorder, group, "recorded as " + recordedId), id, at);
       }
     });
   }
 
-  /** Inboxes do not record the keys. */
-  private Optional<String> keyOf(String id) {
-    return sightings()
-        .filter(one -> one.id().equals(id))
-        .flatMap(one -> one.key().stream())
-        .findAny();
-  }
-
-  private boolean isFoundProcessed(String id, Place.Processed place) {
-    return sightings()
-        .anyMatch(one ->
-            one.id().equals(id)
-                && one.place() instanceof Place.Processed found
-                && found.store().equals(place.store())
-                && found.inInbox() == place.inInbox()
-                && found.group().equals(place.group()));
+  /** Adds what a group has recorded of a message, with the key that only other places know. */
+  void addRecord(Place place, String id, @Nullable Instant at) {
+    Optional<String> key =
+        sightings().filter(one -> one.id().equals(id)).flatMap(one -> one.key().stream()).findAny();
+    if (identities.add(Arrays.asList(id, place.where(), place.group(), place.state()))) {
+      sightings.add(new Sighting(place, id, key, at, Sighting.Content.NONE));
+    }
   }
 
   /**
@@ -199,19 +245,12 @@ final class SearchFindings {
 
   /** Notes what could not be searched. */
   void recordUnchecked(String partName, String reason) {
-    SkippedCheck part = new SkippedCheck(partName, reason);
-    if (!uncheckedParts.contains(part)) {
-      uncheckedParts.add(part);
-    }
+    uncheckedParts.add(new SkippedCheck(partName, reason));
   }
 
-  void recordUnreadAfterRange() {
-    unreadAfterRange =
-        new SkippedCheck(
-            "messages of topic %s that were stored after the range of time"
-                .formatted(request.topic()),
-            "their producers set the times, so a late one may belong to the range. To read them, "
-                + recordBound(SearchControl.Bound.REST));
+  /** Notes a part that counts as not checked if nothing is found, and is only a note otherwise. */
+  void recordOptionalPart(SkippedCheck part, String note) {
+    notesByOptionalPart.put(part, note);
   }
 
   /** Notes that no verdict may rest on finding nothing there. */
@@ -255,29 +294,29 @@ final class SearchFindings {
   /** Returns the message id that is searched for, or else the ids that were found so far. */
   Set<String> messageIds() {
     String searchedId = request.criteria().requiredId();
-    return searchedId == null
-        ? sightings().map(Sighting::id).collect(Collectors.toCollection(LinkedHashSet::new))
-        : Set.of(searchedId);
+    return searchedId == null ? idsWith(_ -> true) : Set.of(searchedId);
   }
 
   SearchResult toResult() {
-    Map<String, Integer> ranks = new HashMap<>();
-    sightings()
-        .sorted(Comparator.comparing(one -> one.inTopic() == null))
-        .forEach(one -> ranks.putIfAbsent(one.id(), ranks.size()));
-    Comparator<Sighting> order =
-        Comparator.comparing((Sighting one) -> ranks.getOrDefault(one.id(), 0))
-            .thenComparing(one -> Objects.requireNonNullElse(one.place().group(), ""))
-            .thenComparing(one -> one.place().state());
+    Map<String, List<Sighting>> byId = sightingsById();
+    List<FoundMessage> messages =
+        Stream.concat(idsWith(one -> one.inTopic() != null).stream(), byId.keySet().stream())
+            .distinct()
+            .map(id ->
+                new FoundMessage(topic, id, byId.getOrDefault(id, List.of()), Set.copyOf(searched)))
+            .toList();
+    if (messages.isEmpty()) {
+      uncheckedParts.addAll(notesByOptionalPart.keySet());
+    }
     return new SearchResult(
-        sightings().sorted(order).toList(),
+        topic,
+        messages,
         List.copyOf(checkedParts),
         List.copyOf(uncheckedParts),
-        Optional.ofNullable(unreadAfterRange),
-        Set.copyOf(searched),
+        messages.isEmpty() ? List.of() : List.copyOf(notesByOptionalPart.values()),
         Set.copyOf(reachedBounds),
         !headerIdsByMessageId.keySet().containsAll(messageIds()),
         Math.max(
-            failureExitStatus, ExitStatus.of(uncheckedParts.isEmpty() && !sightings.isEmpty())));
+            failureExitStatus, ExitStatus.of(uncheckedParts.isEmpty() && !messages.isEmpty())));
   }
 }

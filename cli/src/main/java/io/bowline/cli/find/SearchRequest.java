@@ -8,21 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a search looks for in one topic, and how far it reads.
+ * What a search looks for, and how far it reads.
  *
- * @param groups the groups to ask; if empty, all that the broker lists
- * @param deadLetterTopics null to choose them by their names
  * @param joinReplayGroup whether dead letters may be read where that counts as a delivery
  * @param allLanes whether a search by key also reads the lanes that the key cannot have
  * @param maxMatches the most matching messages that are kept from one topic or table
- * @param newest how many of the topic's newest messages are read at least
- * @param readTimeout the time for reading topics and scanning tables
+ * @param newest how many of a topic's newest messages are read at least
+ * @param readTimeout the time for reading all topics and tables
  */
 public record SearchRequest(
-    String topic,
     MessageMatcher matcher,
-    List<String> groups,
-    @Nullable DeadLetterTopics deadLetterTopics,
     boolean joinReplayGroup,
     boolean allLanes,
     int maxMatches,
@@ -41,11 +36,15 @@ public record SearchRequest(
    * @param own those that are known to be for this topic
    * @param others those that are only named like dead letters, and may be for any topic
    * @param withoutLetters those that had no letter of this topic when they had this fingerprint
+   * @param areAllKnown false if the caller has reported that it may have missed one
    */
   public record DeadLetterTopics(
-      List<String> own, List<String> others, Map<String, TopicFingerprint> withoutLetters) {
+      List<String> own,
+      List<String> others,
+      Map<String, TopicFingerprint> withoutLetters,
+      boolean areAllKnown) {
     DeadLetterTopics(List<String> own, List<String> others) {
-      this(own, others, Map.of());
+      this(own, others, Map.of(), true);
     }
   }
 
@@ -53,7 +52,9 @@ public record SearchRequest(
   public enum Leniency {
     IGNORE_CASE,
     JSON_ESCAPES,
-    HEADERS
+    HEADERS,
+    /** It may be a piece of the key, or of the id. */
+    KEYS
   }
 
   /**
@@ -69,8 +70,8 @@ public record SearchRequest(
       Set<Leniency> leniency,
       TimeRange time) {
     /**
-     * Matches the messages that have this term as their id, as their key, in their body or in a
-     * header, in any case. An empty term matches all.
+     * Matches the messages that have this term in their id, key or body or in a header, in any
+     * case. An empty term matches all.
      */
     public static Criteria asTyped(String term, TimeRange time) {
       return term.isEmpty()

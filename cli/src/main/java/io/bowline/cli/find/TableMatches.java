@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import io.bowline.cli.find.Place.State;
 import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.text.SearchText;
@@ -11,13 +12,13 @@ import io.bowline.jdbc.engine.find.JdbcMessageSearch.Match;
 import io.bowline.jdbc.engine.find.JdbcMessageSearch.Query;
 import io.bowline.jdbc.engine.search.Found;
 import io.bowline.jdbc.engine.search.MessagePlace;
+import io.bowline.jdbc.engine.search.SearchedRow;
+import io.bowline.message.Received;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +48,8 @@ final class TableMatches {
     SCHEDULED("scheduled messages", MessagePlace.SCHEDULED),
     OUTBOX("outboxes", MessagePlace.OUTBOX),
     KEPT("kept messages", MessagePlace.KEPT),
-    RETRY("retry store", MessagePlace.RETRYING);
+    RETRY("retry store", MessagePlace.RETRYING),
+    LETTERS("recorded letters", MessagePlace.LETTER);
 
     final String label;
     final MessagePlace inDatabase;
@@ -59,7 +61,7 @@ final class TableMatches {
 
     /** Whether a limit keeps its newest matches, and not its first ones. */
     boolean prefersNewest() {
-      return this == KEPT || this == RETRY;
+      return this != SCHEDULED && this != OUTBOX;
     }
   }
 
@@ -70,13 +72,9 @@ final class TableMatches {
    */
   record Rows(List<Sighting> sightings, boolean more) {}
 
-  private record Row(
-      MessageMatcher.Fit fit, Instant storedAt, long index, Supplier<Sighting> read) {}
-
   /** The outcome of scanning one table. What was found before a failure is not used. */
   private static final class Scan {
-    final Map<String, BestMatches<Row>> rowsByTopic = new HashMap<>();
-    long matchCount;
+    final Map<String, BestMatches> rowsByTopic = new HashMap<>();
     boolean tableExists;
     boolean mayMissMatches;
     @Nullable RuntimeException failure;
@@ -93,14 +91,13 @@ final class TableMatches {
   TableMatches(
       DataSource database,
       Place.StoreName store,
-      MessageMatcher matcher,
-      int limit,
+      SearchRequest request,
       Predicate<String> topics,
       TimeLimitedTopicReader time) {
     this.database = database;
     this.store = store;
-    this.matcher = matcher;
-    this.limit = limit;
+    this.matcher = request.matcher();
+    this.limit = request.maxMatches();
     this.topics = topics;
     this.time = time;
   }
@@ -114,7 +111,7 @@ final class TableMatches {
     return found;
   }
 
-  /** Returns the first unsent or the newest retrying matches; empty without the table. */
+  /** Returns the matches that the limit keeps; empty without the table. */
   Optional<Rows> find(Table table, String topic) {
     Criteria wanted = matcher.criteria;
     if (wanted.isExact()) {
@@ -125,26 +122,19 @@ final class TableMatches {
     if (scan.failure != null) {
       throw scan.failure;
     }
-    BestMatches<Row> best = scan.rowsByTopic.get(topic);
+    BestMatches best = scan.rowsByTopic.get(topic);
     if (best == null) {
       return Optional.of(new Rows(List.of(), false)).filter(none -> scan.tableExists);
     }
     return Optional.of(
-        new Rows(
-            best.stream()
-                .sorted(Comparator.comparing(Row::storedAt).thenComparingLong(Row::index))
-                .map(row -> row.read.get())
-                .toList(),
-            best.hasOverflowed()));
+        new Rows(best.stream().map(BestMatches.Match::toSighting).toList(), best.hasOverflowed()));
   }
 
-  /** Returns the retrying messages with these ids, of all groups; empty without the table. */
-  Optional<Rows> findRetriesOf(Set<String> ids, String topic) {
+  /** Returns the rows with these ids, of all outboxes or groups; empty without the table. */
+  Optional<Rows> findByIds(Table table, Set<String> ids, String topic) {
     int maxRows = ids.size() * SearchFindings.MAX_FAILURES_PER_MESSAGE + 1;
     return select(
-        Table.RETRY,
-        topic,
-        new Query(List.copyOf(ids), matcher.criteria.requiredKey(), null, maxRows));
+        table, topic, new Query(List.copyOf(ids), matcher.criteria.requiredKey(), null, maxRows));
   }
 
   /** Runs a query whose last allowed row only shows that there are more. */
@@ -153,9 +143,8 @@ final class TableMatches {
     Map<Sighting.Content, Sighting.Content> contents = new HashMap<>();
     Function<Match, Sighting> mapper =
         match -> {
-          Sighting one = toSighting(match).get();
-          Sighting.Content shared = contents.computeIfAbsent(one.content(), first -> first);
-          return new Sighting(one.place(), one.id(), one.key(), one.since(), shared);
+          Sighting.Content content = contentOf(match).get();
+          return toSighting(match, contents.computeIfAbsent(content, first -> first));
         };
     return JdbcMessageSearch.in(database, topic)
         .search(table.inDatabase, query, mapper)
@@ -202,13 +191,11 @@ final class TableMatches {
 
   /** Lets the database find a term, as typed and without its layout; false for a small table. */
   private boolean findExactlyIfLarge(Table table, String term, Scan scan) {
-    Set<Found> ofEarlierSpelling = new HashSet<>();
     for (String spelling :
         Stream.of(term, SearchText.withoutLayout(term))
             .flatMap(TypedSpellings::of)
             .distinct()
             .toList()) {
-      List<Found> rows = new ArrayList<>();
       ExactMatches found =
           JdbcMessageSearch.findExactlyIfLarge(
               database,
@@ -216,16 +203,10 @@ final class TableMatches {
               MAX_ROWS_TO_COMPARE_LOOSELY,
               spelling,
               topics,
-              match -> {
-                rows.add(match.found());
-                if (!ofEarlierSpelling.contains(match.found())) {
-                  recordIfMatching(table, match, scan);
-                }
-              });
+              match -> recordIfMatching(table, match, scan));
       if (found == ExactMatches.NOT_SEARCHED) {
         return !spelling.equals(term);
       }
-      ofEarlierSpelling.addAll(rows);
       boolean hasOneSpelling = term.matches("[0-9 ._-]+");
       scan.mayMissMatches = found == ExactMatches.SOME || !hasOneSpelling;
     }
@@ -240,49 +221,58 @@ final class TableMatches {
   }
 
   private void recordIfMatching(Table table, Match match, Scan scan) {
+    Found found = match.found();
+    List<Received> versions =
+        match.versions().isEmpty()
+            ? List.of(
+                SearchedRow.toMessage(
+                    match.topic(), found.id(), found.key().orElse(null), Map.of(), new byte[0]))
+            : match.versions();
     MessageMatcher.Fit fit =
-        match.versions().stream()
-            .map(version -> matcher.fit(version, Set.of()))
-            .max(Comparator.naturalOrder())
-            .orElse(MessageMatcher.Fit.NONE);
+        Collections.max(versions.stream().map(one -> matcher.fit(one, Set.of())).toList());
     if (fit == MessageMatcher.Fit.NONE || !matcher.criteria.time().mayContain(match.storedAt())) {
       return;
     }
-    Comparator<Row> byAge = Comparator.comparing(Row::storedAt).thenComparingLong(Row::index);
-    Comparator<Row> worstFirst =
-        Comparator.comparing(Row::fit)
-            .thenComparing(table.prefersNewest() ? byAge : byAge.reversed());
+    // Each spelling of a term may find the same row.
+    Object row =
+        List.of(found, match.storedAt(), MessageMatcher.checksumOf(versions.getFirst().body()));
     scan.rowsByTopic
-        .computeIfAbsent(match.topic(), first -> new BestMatches<>(worstFirst, limit))
-        .offer(new Row(fit, match.storedAt(), scan.matchCount++, toSighting(match)));
+        .computeIfAbsent(
+            match.topic(),
+            _ -> new BestMatches(BestMatches.OLDEST_FIRST, table.prefersNewest(), limit))
+        .offer(row, fit, toSighting(match, Sighting.Content.NONE), contentOf(match), Set.of());
     if (scan.rowsByTopic.size() > MAX_TOPICS) {
       throw new IllegalStateException(
           "more than %d topics have matches: choose one topic".formatted(MAX_TOPICS));
     }
   }
 
-  private Supplier<Sighting> toSighting(Match match) {
+  private Supplier<Sighting.Content> contentOf(Match match) {
+    return match.versions().isEmpty()
+        ? () -> Sighting.Content.NONE
+        : matcher.contentOf(match.versions().getFirst(), match.versions().size() > 1);
+  }
+
+  private Sighting toSighting(Match match, Sighting.Content content) {
     Found found = match.found();
-    Place place =
+    State state =
         switch (found.place()) {
-          case SCHEDULED -> new Place.Scheduled(store, found.holder(), found.at());
-          case OUTBOX ->
-              new Place.Outbox(store, found.holder(), match.keyToken(), false, found.reason());
-          case OUTBOX_PARKED ->
-              new Place.Outbox(store, found.holder(), match.keyToken(), true, found.reason());
-          case KEPT -> new Place.Kept(store, found.holder());
-          case RETRYING ->
-              new Place.RetryStore(
-                  store, match.topic(), found.holder(), found.at(), found.reason());
-          case RETRY_PARKED ->
-              new Place.RetryStore(store, match.topic(), found.holder(), null, found.reason());
-          case APPLIED -> throw new IllegalArgumentException("An inbox stores no messages");
+          case LETTER -> State.DEAD_LETTER;
+          case LETTER_DISCARDED -> State.DISCARDED;
+          default -> State.valueOf(found.place().name());
         };
-    Instant storedAt = match.storedAt();
-    Supplier<Sighting.Content> content =
-        match.versions().isEmpty()
-            ? () -> Sighting.Content.NONE
-            : matcher.contentOf(match.versions().get(0));
-    return () -> new Sighting(place, found.id(), found.key(), storedAt, content.get());
+    Instant due = state == State.SCHEDULED || state == State.RETRYING ? found.at() : null;
+    Place place =
+        switch (state) {
+          case RETRYING, RETRY_PARKED ->
+              new Place.RetryStore(
+                  store, match.topic(), found.holder(), state, due, found.reason());
+          case DEAD_LETTER, DISCARDED ->
+              new Place.DeadLetter(
+                  match.locator(), store, found.holder(), 0, state, found.reason());
+          default ->
+              new Place.Outbox(store, found.holder(), state, match.locator(), due, found.reason());
+        };
+    return new Sighting(place, found.id(), found.key(), match.storedAt(), content);
   }
 }

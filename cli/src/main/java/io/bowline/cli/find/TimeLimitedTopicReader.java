@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 
 /** Reads topics to their end, within one time limit for all. Confined to one thread. */
 final class TimeLimitedTopicReader {
-  private final SearchControl control;
+  final SearchControl control;
   private final Duration timeLimit;
   private final long startNanos = System.nanoTime();
 

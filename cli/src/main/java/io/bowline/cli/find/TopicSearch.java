@@ -2,8 +2,10 @@
 package io.bowline.cli.find;
 
 import io.bowline.audit.Fact;
+import io.bowline.cli.find.BestMatches.Match;
 import io.bowline.cli.find.MessageMatcher.Fit;
-import io.bowline.cli.find.Place.Fate;
+import io.bowline.cli.find.Place.State;
+import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.message.DeadLetterHeaders;
@@ -14,20 +16,22 @@ import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
-import io.bowline.transport.TopicSpec;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The part of a search that reads the topic and the positions of its groups. */
@@ -35,66 +39,40 @@ final class TopicSearch {
   private final BrokerAdmin admin;
   private final SearchFindings findings;
   private final String topic;
+  private final TimeRange time;
+
+  /** The key whose lanes are read; null for all lanes. */
+  private final @Nullable String key;
+
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
-  /** The messages that fit the search best, and of these the newest; the worst is first. */
-  private final BestMatches<MatchedMessage> newestMatches;
-
-  private final ReusedIds reusedIds = new ReusedIds();
-
-  private long matchCount;
-  private long skippedCount;
   private boolean topicWasRead;
+  private boolean overflowed;
   private boolean feedsNoQueue;
 
-  /**
-   * A message of the topic that matches the search.
-   *
-   * @param matchIndex counts the matches as they are read
-   * @param reusesId whether an earlier message has its id and another body
-   * @param source of its producer, which is the reading group for a replay
-   * @param onlyForOneGroup whether it was replayed to one group only
-   */
-  private record MatchedMessage(
-      long matchIndex,
-      String id,
-      Optional<String> key,
-      Origin origin,
-      Fit fit,
-      @Nullable Instant storedAt,
-      int replays,
-      boolean reusesId,
-      Supplier<Sighting.Content> content,
-      String source,
-      boolean onlyForOneGroup,
-      boolean onlyForOtherGroups,
-      Set<String> headerIds) {}
+  /** How many older messages the last read has left out. */
+  private long skippedCount;
 
   TopicSearch(BrokerAdmin admin, SearchFindings findings) {
     this.admin = admin;
     this.findings = findings;
-    this.topic = findings.request.topic();
-    this.newestMatches =
-        new BestMatches<>(
-            Comparator.comparing(MatchedMessage::fit).thenComparing(oldestFirst()),
-            findings.request.maxMatches());
+    this.topic = findings.topic;
+    this.key = findings.request.allLanes() ? null : findings.request.criteria().requiredKey();
+    this.time = findings.request.criteria().time();
   }
 
   /**
    * Orders the messages of one key by lane first, since keys move to higher lanes when a topic
    * grows. Only timestamps can order those of different keys.
    */
-  private Comparator<MatchedMessage> oldestFirst() {
-    Comparator<MatchedMessage> byLane =
-        Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
-            .thenComparingLong(MatchedMessage::matchIndex);
+  private Comparator<Match> oldestFirst() {
+    Comparator<Match> byLane =
+        Comparator.comparingInt(copy -> ((Place.Topic) copy.seen().place()).origin().lane());
     SearchRequest.Criteria wanted = findings.request.criteria();
     return wanted.requiredKey() != null || (wanted.text() == null && wanted.id() != null)
         ? byLane
-        : Comparator.comparing(
-                (MatchedMessage copy) -> Objects.requireNonNullElse(copy.storedAt, Instant.MIN))
-            .thenComparing(byLane);
+        : BestMatches.OLDEST_FIRST.thenComparing(byLane);
   }
 
   Set<String> groups() {
@@ -174,54 +152,99 @@ final class TopicSearch {
     }
   }
 
-  /** Reads what the broker retains of the topic. */
-  void readMessages(TimeLimitedTopicReader scan) {
-    String key = findings.request.allLanes() ? null : findings.request.criteria().requiredKey();
-    TimeRange time = findings.request.criteria().time();
+  /** Finds the matches among what the broker retains of the topic. */
+  void readMessages() {
     String part =
         (key == null ? "topic " + topic : "the key's lanes of topic " + topic)
             + (time.isBounded() ? " " + time.describe() : "");
-    topicWasRead =
-        findings
-            .attempt(part, Set.of(), () -> feedsNoQueue || readIfBrowsable(scan, key))
-            .orElse(false);
-    if (topicWasRead) {
-      findings.recordChecked(part);
-    }
+    topicWasRead = read(part, this::narrowToTime, findings.request.newest(), findings::isInRange);
     if (skippedCount > 0 || time.since() != null || key != null) {
       findings.recordIncomplete(Evidence.EARLIER_MESSAGES);
     }
-    if (skippedCount > 0) {
-      findings.recordUnchecked(
-          String.format(Locale.ROOT, "up to %,d older messages of topic %s", skippedCount, topic),
-          String.format(
-              Locale.ROOT,
-              "the search is limited to the newest %,d: %s",
-              findings.request.newest(),
-              findings.recordBound(SearchControl.Bound.RANGE)));
-    }
-    if (newestMatches.hasOverflowed()) {
-      boolean ranked = newestMatches.stream().map(MatchedMessage::fit).distinct().count() > 1;
-      findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
-    }
-    newestMatches.stream().sorted(oldestFirst()).forEach(this::addMatchToFindings);
+    decideFatesOfRemovedLetters(topicWasRead && skippedCount == 0 && time.until() == null);
   }
 
-  /** Returns false if the broker has no cursor. Then each group's backlog was checked instead. */
-  private boolean readIfBrowsable(TimeLimitedTopicReader scan, @Nullable String key) {
-    try (BacklogCursor cursor = openCursor().orElse(null)) {
-      if (cursor == null && groups.isEmpty()) {
-        throw new IllegalStateException("this broker needs a group to read it: give --group");
-      }
-      if (cursor == null) {
-        return false;
-      }
-      cursor.rewind(key);
-      narrowToTime(cursor, key);
-      skipToNewest(cursor);
-      scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
-      return true;
+  /**
+   * Reads the topic again if the range of time, the limit or a correction may have hidden the
+   * original or a replay of a message that was found.
+   */
+  void readLeftOutCopies() {
+    Set<String> ids = findings.sentIds();
+    ids.removeAll(findings.idsWith(Sighting::isOriginalInTopic));
+    if (time.until() != null) {
+      ids.addAll(findings.idsWith(one -> one.place().state() == State.REPLAYED_OR_DISCARDED));
     }
+    boolean isRead = false;
+    if (topicWasRead
+        && !ids.isEmpty()
+        && (time.isBounded() || overflowed || findings.mayMissOtherBodies())) {
+      long newest = time.isBounded() ? newestOutsideOfRange(0) : findings.request.newest();
+      isRead =
+          read(
+              "other copies in topic " + topic,
+              _ -> {},
+              newest,
+              (one, _) -> ids.contains(one.id()));
+    }
+    decideFatesOfRemovedLetters(isRead && skippedCount == 0);
+  }
+
+  /**
+   * Adds the newest matches to the findings, and returns whether the topic was read. If the broker
+   * has no cursor, each group's backlog was checked instead.
+   */
+  private boolean read(
+      String part,
+      Consumer<BacklogCursor> narrowing,
+      long newest,
+      BiPredicate<Received, @Nullable Instant> isWanted) {
+    BestMatches matches = new BestMatches(oldestFirst(), true, findings.request.maxMatches());
+    ReusedIds reusedIds = new ReusedIds();
+    Supplier<Boolean> reading =
+        () -> {
+          try (BacklogCursor cursor = openCursor().orElse(null)) {
+            if (cursor == null && groups.isEmpty()) {
+              throw new IllegalStateException("this broker needs a group to read it: give --group");
+            }
+            if (cursor == null) {
+              return false;
+            }
+            cursor.rewind(key);
+            narrowing.accept(cursor);
+            skipToNewest(cursor, newest);
+            findings.reader.read(
+                topic,
+                cursor,
+                message -> {
+                  // Only the verdicts of groups need it.
+                  boolean reusesId =
+                      !unacknowledgedByGroup.isEmpty() && reusedIds.recordAndCheck(message);
+                  Fit fit = findings.fit(message);
+                  Instant at = fit == Fit.NONE ? null : cursor.storedAt(message).orElse(null);
+                  if (fit != Fit.NONE && isWanted.test(message, at)) {
+                    matches.offer(
+                        message.origin(),
+                        fit,
+                        new Sighting(placeOf(message, reusesId), message, at),
+                        findings.request.matcher().contentOf(message, false),
+                        SearchFindings.otherRecordedIds(message));
+                  }
+                });
+            return true;
+          }
+        };
+    boolean isRead =
+        findings.attempt(part, Set.of(), () -> feedsNoQueue || reading.get()).orElse(false);
+    if (isRead) {
+      findings.recordChecked(part);
+    }
+    overflowed = matches.hasOverflowed();
+    if (overflowed) {
+      boolean ranked = matches.stream().map(Match::fit).distinct().count() > 1;
+      findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
+    }
+    matches.stream().forEach(copy -> addToFindings(copy, reusedIds));
+    return isRead;
   }
 
   /** Some brokers can be browsed only for a group, which may be one of another topic. */
@@ -244,28 +267,47 @@ final class TopicSearch {
    * Where producers set the times, a message of the range may be stored after its end. So the rest
    * of the topic is read too, if it fits into the limit.
    */
-  private void narrowToTime(BacklogCursor cursor, @Nullable String key) {
-    TimeRange time = findings.request.criteria().time();
+  private void narrowToTime(BacklogCursor cursor) {
     if (!time.isBounded() || cursor.narrowToTime(time.since(), time.until())) {
       return;
     }
     long inRange = cursor.size();
-    long newest = findings.request.newest();
-    long maxRest = newest == Long.MAX_VALUE ? SearchRequest.DEFAULT_NEWEST : newest - inRange;
     cursor.rewind(key);
     cursor.narrowToTime(time.since(), null);
     long rest = cursor.size() - inRange;
-    if (rest <= 0 || rest > maxRest) { // without a rest, the cursor has not undone its end
+    if (rest <= 0
+        || rest
+            > newestOutsideOfRange(inRange)) { // without a rest, the cursor has not undone its end
       cursor.narrowToTime(time.since(), time.until());
-      findings.recordUnreadAfterRange();
+      SkippedCheck part =
+          new SkippedCheck(
+              "messages of topic %s that were stored after the range of time".formatted(topic),
+              "their producers set the times, so a late one may belong to the range. To read them, "
+                  + findings.recordBound(SearchControl.Bound.REST));
+      findings.recordOptionalPart(part, "Not read: " + part);
     }
   }
 
-  private void skipToNewest(BacklogCursor cursor) {
+  /** A range of time limits the reading, even where the request does not. */
+  private long newestOutsideOfRange(long inRange) {
+    long newest = findings.request.newest();
+    return newest == Long.MAX_VALUE ? SearchRequest.DEFAULT_NEWEST : newest - inRange;
+  }
+
+  private void skipToNewest(BacklogCursor cursor, long newest) {
     long retained = cursor.size();
-    if (retained > findings.request.newest()) {
-      cursor.skipToNewest(findings.request.newest());
-      skippedCount = retained - cursor.size();
+    if (retained > newest) {
+      cursor.skipToNewest(newest);
+    }
+    skippedCount = retained - cursor.size();
+    if (skippedCount > 0) {
+      findings.recordUnchecked(
+          String.format(Locale.ROOT, "up to %,d older messages of topic %s", skippedCount, topic),
+          String.format(
+              Locale.ROOT,
+              "the search is limited to the newest %,d: %s",
+              newest,
+              findings.recordBound(SearchControl.Bound.RANGE)));
     }
   }
 
@@ -274,70 +316,75 @@ final class TopicSearch {
     return topicWasRead;
   }
 
-  private void recordIfMatching(Received message, BacklogCursor cursor) {
-    // Only the verdicts of groups need it.
-    boolean reusesId = !unacknowledgedByGroup.isEmpty() && reusedIds.recordAndCheck(message);
-    Fit fit = findings.fit(message);
-    Instant storedAt = fit == Fit.NONE ? null : cursor.storedAt(message).orElse(null);
-    if (fit != Fit.NONE && findings.request.criteria().time().mayContain(storedAt)) {
-      newestMatches.offer(
-          new MatchedMessage(
-              ++matchCount,
-              message.id(),
-              message.key(),
-              message.origin(),
-              fit,
-              storedAt,
-              DeadLetterHeaderReader.replayCount(message),
-              reusesId,
-              findings.request.matcher().contentOf(message),
-              message.stamp().map(Stamp::source).orElse(""),
-              message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
-              message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
-              SearchFindings.otherRecordedIds(message)));
-    }
+  private Place.Topic placeOf(Received message, boolean reusesId) {
+    Stamp stamp = message.stamp().orElse(null);
+    String copyFor = stamp == null ? "" : ReplayGroups.ownerOf(stamp.source()).orElse("");
+    Set<String> skippedBy =
+        groups.stream()
+            .filter(group ->
+                message
+                    .headers()
+                    .containsKey(
+                        isCopyFor(group, copyFor)
+                            ? DeadLetterHeaders.REPLAY_NOT_FOR
+                            : DeadLetterHeaders.REPLAY_FOR))
+            .collect(Collectors.toUnmodifiableSet());
+    return new Place.Topic(
+        message.origin(),
+        stamp,
+        DeadLetterHeaderReader.replayCount(message),
+        reusesId,
+        copyFor,
+        skippedBy);
   }
 
-  private void addMatchToFindings(MatchedMessage copy) {
-    findings.addHeaderIds(copy.id, copy.headerIds);
-    Place.Topic place =
-        new Place.Topic(
-            copy.origin.lane(),
-            copy.origin.position(),
-            copy.replays,
-            copy.reusesId || reusedIds.isUsedInSeveralLanes(copy.id),
-            ReplayGroups.ownerOf(copy.source).orElse(""));
-    Sighting stored = new Sighting(place, copy.id, copy.key, copy.storedAt, copy.content.get());
-    if (unacknowledgedByGroup.isEmpty()) {
-      findings.add(stored);
+  private boolean isCopyFor(String group, String copyFor) {
+    return !copyFor.isEmpty() && findings.spellings.areSame(copyFor, group);
+  }
+
+  private void addToFindings(Match match, ReusedIds reusedIds) {
+    Sighting stored = match.toSighting();
+    Place.Topic read = (Place.Topic) stored.place();
+    Place.Topic copy = reusedIds.isUsedInSeveralLanes(stored.id()) ? read.reusingId() : read;
+    findings.addHeaderIds(stored.id(), match.headerIds());
+    if (copy.skippedBy().containsAll(unacknowledgedByGroup.keySet())) {
+      findings.addIfNew(stored.in(copy));
     }
     unacknowledgedByGroup.forEach((group, waits) -> {
-      if (isReplayOf(group, copy) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
-        findings.add(stored.in(new Place.Group(place, group, !waits.test(copy.origin))));
+      if (!copy.skippedBy().contains(group)) {
+        State state = waits.test(copy.origin()) ? State.WAITING : State.ACKNOWLEDGED;
+        findings.addIfNew(stored.in(new Place.Group(copy, group, state)));
       }
     });
   }
 
-  private boolean isReplayOf(String group, MatchedMessage copy) {
-    return findings.spellings.areSame(copy.source, TopicSpec.replayGroup(group));
-  }
-
   /**
-   * What became of a dead letter that its group no longer has. The broker does not record that, but
-   * a replay leaves a copy in the topic, which is retained at least as long as the failed message.
+   * Decides what became of the dead letters that their groups no longer have. The broker does not
+   * record that, but a replay leaves a copy in the topic, which is retained at least as long as the
+   * failed message.
    *
-   * @param replays how often the failed message had been replayed
+   * @param sawAllReplays whether the topic was read to its end after the letters
    */
-  Fate fateOfRemovedLetter(String id, String group, int replays) {
-    List<MatchedMessage> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
-    if (same.stream().anyMatch(copy -> isReplayOf(group, copy) && copy.replays == replays + 1)) {
-      return Fate.REPLAYED;
-    }
-    return topicWasRead
-            && skippedCount == 0
-            && findings.request.criteria().time().until() == null
-            && same.stream().anyMatch(copy -> copy.replays == replays)
-        ? Fate.DISCARDED
-        : Fate.REPLAYED_OR_DISCARDED;
+  private void decideFatesOfRemovedLetters(boolean sawAllReplays) {
+    Map<String, List<Sighting>> byId = findings.sightingsById();
+    findings.revise(one -> {
+      if (!(one.place() instanceof Place.DeadLetter letter)
+          || letter.state() != State.REPLAYED_OR_DISCARDED) {
+        return one;
+      }
+      List<Place.Topic> copies =
+          byId.getOrDefault(one.id(), List.of()).stream()
+              .flatMap(same -> Stream.ofNullable(same.inTopic()))
+              .toList();
+      if (copies.stream()
+          .anyMatch(copy ->
+              isCopyFor(letter.group(), copy.copyFor())
+                  && copy.replays() == letter.replays() + 1)) {
+        return one.in(letter.in(State.REPLAYED));
+      }
+      return sawAllReplays && copies.stream().anyMatch(copy -> copy.replays() == letter.replays())
+          ? one.in(letter.in(State.DISCARDED))
+          : one;
+    });
   }
 }

@@ -70,6 +70,11 @@ public final class SearchText {
     return locateInBody(new String(body, UTF_8)).isPresent();
   }
 
+  /** Whether the text is a piece of a name, such as a key. */
+  public boolean isIn(String name) {
+    return locate(name).isPresent();
+  }
+
   /** Whether the text is in the line {@code name: value} of a header, and not only in the name. */
   public boolean isInHeader(String name, String value) {
     return locate(value).isPresent()

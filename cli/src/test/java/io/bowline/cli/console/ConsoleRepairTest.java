@@ -95,7 +95,8 @@ final class ConsoleRepairTest {
         console
             .search("order lost-1")
             .says(orders.billing + " missing", orders.loyalty + " missing");
-    assertEquals(List.of("sent", "missing", "missing"), ConsoleSearchTest.way(found));
+    assertEquals(
+        List.of("sent", "missing", "missing", "outcome unknown"), ConsoleSearchTest.way(found));
     assertFalse(ConsoleSearchTest.way(console.search("before")).contains("missing"));
 
     Shell.Result listed =

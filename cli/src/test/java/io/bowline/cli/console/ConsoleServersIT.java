@@ -110,7 +110,7 @@ final class ConsoleServersIT {
       Answer unread =
           console
               .search("Größe bad-kept")
-              .says("2 messages wait", "counts as a delivery", "Not found in what was checked");
+              .says("2 messages wait", "counts as a delivery", "In the recorded letters");
       console
           .submit(unread.target("/search/join"), "")
           .says("2 messages wait", "dead letter no such user", "1 message found");

@@ -40,9 +40,7 @@ final class FirstDeadLetterIT {
   private static List<State> search(TravellingOrders orders, String dead, Store store) {
     ConsoleSettings.Named named =
         new ConsoleSettings.Named(List.of(orders.topic), List.of(), List.of(dead), "");
-    ConsoleSearch.TypedTimes always =
-        new ConsoleSearch.TypedTimes(
-            null, null, null, TimeRange.parse(null, null, null, Instant.EPOCH), null);
+    TimeRange always = TimeRange.parse(null, null, null, Instant.EPOCH);
     try (LazyBrokerConnection connection = new LazyBrokerConnection("", () -> orders.bowline);
         ConsoleStores stores = new ConsoleStores(List.of(store), new PageFormatter(text -> text))) {
       ConsoleSearch search =
@@ -54,7 +52,7 @@ final class FirstDeadLetterIT {
               named,
               ConsoleTopology.fromConfiguredNames(named));
       search.run();
-      return search.messages.get(0).sightings().stream().map(one -> one.place().state()).toList();
+      return search.messages.get(0).sightings.stream().map(one -> one.place().state()).toList();
     }
   }
 

@@ -3,6 +3,9 @@ package io.bowline.cli.find;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.cli.find.Place.State;
+import io.bowline.message.Received;
+import io.bowline.repair.engine.MessageVerdict;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -13,9 +16,15 @@ import org.junit.jupiter.api.Test;
 final class GroupVerdictTest {
   private static final Instant SENT = Instant.parse("2030-01-31T14:00:00Z");
   private static final Place.StoreName STORE = new Place.StoreName(0, "the store");
-  private static final Place.Topic COPY = new Place.Topic(0, "7", 0, false, "");
+  private static final Place.Topic COPY = copy("7", 0, false);
   private static final Set<Evidence> ALL = Set.of(Evidence.values());
-  private static final Sighting READ = seen(new Place.Group(COPY, "billing", true), 0);
+  private static final Sighting READ =
+      seen(new Place.Group(COPY, "billing", State.ACKNOWLEDGED), 0);
+
+  private static Place.Topic copy(String position, int replays, boolean reusesId) {
+    Received.Origin origin = new Received.Origin("orders", 0, position, "a");
+    return new Place.Topic(origin, null, replays, reusesId, "", Set.of());
+  }
 
   private static Sighting seen(Place place, long secondsAfterSending) {
     return new Sighting(
@@ -23,11 +32,11 @@ final class GroupVerdictTest {
   }
 
   private static Sighting recorded(long secondsAfterSending) {
-    return seen(new Place.Processed(STORE, true, "billing", null), secondsAfterSending);
+    return seen(new Place.Processed(STORE, "inbox", "billing", ""), secondsAfterSending);
   }
 
   private static Sighting letter(String group, int replays) {
-    return seen(new Place.DeadLetter("dead", group, replays, Place.Fate.KEPT, "bad"), 1);
+    return seen(new Place.DeadLetter("dead", null, group, replays, State.DEAD_LETTER, "bad"), 1);
   }
 
   private static Set<Evidence> allBut(Evidence missing) {
@@ -47,7 +56,7 @@ final class GroupVerdictTest {
 
   @Test
   void anUnacknowledgedMessageWaitsUntilItIsRecorded() {
-    Sighting unread = seen(new Place.Group(COPY, "billing", false), 0);
+    Sighting unread = seen(new Place.Group(COPY, "billing", State.WAITING), 0);
     assertEquals(GroupVerdict.WAITING, judge(Set.of(), unread));
     assertEquals(GroupVerdict.APPLIED, judge(Set.of(), unread, recorded(1)));
     assertEquals(GroupVerdict.WAITING, judge(ALL, unread, recorded(-3_600)));
@@ -64,7 +73,8 @@ final class GroupVerdictTest {
 
   @Test
   void aFailureCountsWhateverElseWasSearched() {
-    Sighting retry = seen(new Place.RetryStore(STORE, "orders", "billing", null, "down"), 1);
+    Sighting retry =
+        seen(new Place.RetryStore(STORE, "orders", "billing", State.RETRY_PARKED, null, "down"), 1);
     assertEquals(GroupVerdict.FAILED, judge(Set.of(), READ, retry));
     assertEquals(GroupVerdict.FAILED, judge(Set.of(), READ, letter("billing", 0)));
     assertEquals(GroupVerdict.FAILED, judge(Set.of(), letter("billing", 0)));
@@ -79,7 +89,7 @@ final class GroupVerdictTest {
   @Test
   void aFailedMessageIsAppliedByItsReplay() {
     Sighting replay =
-        seen(new Place.Group(new Place.Topic(0, "9", 1, false, ""), "billing", true), 900);
+        seen(new Place.Group(copy("9", 1, false), "billing", State.ACKNOWLEDGED), 900);
     assertEquals(
         GroupVerdict.FAILED, judge(ALL, READ, letter("billing", 0), replay, recorded(901)));
     assertEquals(
@@ -88,8 +98,7 @@ final class GroupVerdictTest {
 
   @Test
   void aReusedIdIsPossiblySkippedWhateverTheClocksSay() {
-    Sighting reusing =
-        seen(new Place.Group(new Place.Topic(0, "8", 0, true, ""), "billing", true), 0);
+    Sighting reusing = seen(new Place.Group(copy("8", 0, true), "billing", State.ACKNOWLEDGED), 0);
     assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, reusing, READ, recorded(60)));
     assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, recorded(60), reusing));
     assertEquals(GroupVerdict.APPLIED, judge(ALL, READ, reusing, recorded(60)));
@@ -105,8 +114,17 @@ final class GroupVerdictTest {
   }
 
   @Test
+  void onlyTheRepairEngineSaysThatTheIdOfAKeptMessageIsReused() {
+    Sighting kept = seen(new Place.Outbox(STORE, "shop", State.KEPT, "", null, ""), 0);
+    Sighting reused =
+        seen(new Place.Judged("inbox", "billing", State.MISSING, MessageVerdict.REUSED_ID, ""), 0);
+    assertEquals(GroupVerdict.APPLIED, judge(ALL, recorded(-3_600), kept, READ));
+    assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, recorded(1), kept, READ, reused));
+  }
+
+  @Test
   void aRecordFromBeforeAnUnsentMessageIsNotItsOwn() {
-    Sighting unsent = seen(new Place.Outbox(STORE, "shop", "", false, ""), 0);
+    Sighting unsent = seen(new Place.Outbox(STORE, "shop", State.OUTBOX, "", null, ""), 0);
     assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, recorded(-3_600), unsent));
     assertEquals(GroupVerdict.APPLIED, judge(ALL, recorded(-3_600)));
   }

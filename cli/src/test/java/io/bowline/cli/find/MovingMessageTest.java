@@ -107,25 +107,22 @@ final class MovingMessageTest {
                 "anna", TimeRange.parse(null, null, null, Instant.EPOCH)),
             OptionalInt.empty(),
             false);
-    StoreSearch store =
-        StoreSearch.of(
-            new Place.StoreName(0, "the store"),
-            new StoreConnector(
-                orders.store, Optional.empty(), Optional.empty(), Patience.connect()),
-            new StoreSearch.Scope(matcher, orders.topic::equals, 10, Patience.limit()),
-            control);
-    store.findTopicsWithMatches();
+    MessageSearch search =
+        new MessageSearch(
+            new SearchRequest(matcher, false, true, 10, 10, Patience.limit()),
+            control,
+            List.of(
+                new StoreConnector(
+                    orders.store, Optional.empty(), Optional.empty(), Patience.connect())),
+            String::valueOf,
+            orders.topic::equals);
+    assertEquals(List.of(), search.findTopicsWithMatches());
     afterTables.run();
-    SearchRequest request =
-        new SearchRequest(
-            orders.topic, matcher, List.of(), null, false, true, 10, 10, Patience.limit());
-    SearchResult found = MessageSearch.run(request, control, List.of(store), () -> orders.bowline);
+    SearchResult found = search.search(orders.topic, List.of(), null, () -> orders.bowline);
     assertEquals(List.of(), found.unchecked());
-    return found.sightings().stream()
-        .map(one ->
-            one.place().state()
-                + " "
-                + GroupVerdict.of(one, found.sightings(), found.searched()).orElseThrow())
+    FoundMessage message = found.messages().getFirst();
+    return message.sightings.stream()
+        .map(one -> one.place().state() + " " + message.verdictOf(one))
         .toList();
   }
 }

@@ -88,21 +88,26 @@ final class TopicSearchTest {
   void aCancelledSearchKeepsItsMatchesAndNamesTheRest() {
     orders.send("anna", "first", "second", "third");
     control.cancelAfter = 2;
-    SearchRequest request = request("anna", 10);
-    StoreSearch store =
-        StoreSearch.of(
-            new Place.StoreName(0, "the store"),
-            new StoreConnector(
-                orders.store, Optional.empty(), Optional.empty(), Patience.connect()),
-            new StoreSearch.Scope(request.matcher(), orders.topic::equals, 10, Patience.limit()),
-            control);
+    StoreConnector store =
+        new StoreConnector(orders.store, Optional.empty(), Optional.empty(), Patience.connect());
 
-    SearchResult found = MessageSearch.run(request, control, List.of(store), () -> orders.bowline);
+    SearchResult found =
+        new MessageSearch(
+                request("anna", 10), control, List.of(store), String::valueOf, orders.topic::equals)
+            .search(
+                orders.topic,
+                List.of(),
+                new SearchRequest.DeadLetterTopics(List.of(), List.of()),
+                () -> orders.bowline);
 
-    assertEquals(List.of("first", "second"), found.sightings().stream().map(Sighting::id).toList());
+    assertEquals(List.of("first", "second"), found.messages().stream().map(one -> one.id).toList());
     assertEquals(
         List.of(
             "the key's lanes of topic " + orders.topic,
+            "kept messages in the store",
+            "retry store in the store",
+            "recorded letters in the store",
+            "the groups in the store",
             "inbox in the store",
             "dedupe store in the store"),
         found.unchecked().stream()
@@ -112,22 +117,23 @@ final class TopicSearchTest {
   }
 
   private List<String> found(String key, int limit) {
-    SearchFindings findings = new SearchFindings(request(key, limit), control, NameSpellings.EXACT);
-    new TopicSearch(admin, findings)
-        .readMessages(new TimeLimitedTopicReader(control, Patience.limit()));
+    SearchFindings findings =
+        new SearchFindings(
+            request(key, limit),
+            orders.topic,
+            new TimeLimitedTopicReader(control, Patience.limit()),
+            NameSpellings.EXACT);
+    new TopicSearch(admin, findings).readMessages();
     return findings.sightings().map(Sighting::id).toList();
   }
 
   private SearchRequest request(String key, int limit) {
     return new SearchRequest(
-        orders.topic,
         new MessageMatcher(
             new SearchRequest.Criteria(
                 null, key, null, false, Set.of(), TimeRange.parse(null, null, null, Instant.EPOCH)),
             OptionalInt.empty(),
             false),
-        List.of(),
-        new SearchRequest.DeadLetterTopics(List.of(), List.of()),
         false,
         false,
         limit,

@@ -6,6 +6,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.dedupe.DedupeRows;
 import io.bowline.jdbc.engine.inbox.InboxRows;
+import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.retry.RetryMessageRows;
@@ -107,7 +108,7 @@ public final class JdbcMessageSearch {
   /**
    * The conditions of a search, of which null matches all.
    *
-   * @param ids empty for any; only the retry store takes more than one
+   * @param ids empty for any
    * @param text a piece of the body, or of the original of a corrected body, in UTF-8
    */
   public record Query(
@@ -116,15 +117,15 @@ public final class JdbcMessageSearch {
   /**
    * A message in a table, with its details.
    *
-   * @param keyToken the token of its key in an outbox
+   * @param locator the token of its key in an outbox, or the topic of a recorded letter
    * @param versions the message, and then its original if it was corrected; empty if the row was
-   *     deleted meanwhile
+   *     deleted meanwhile, or is a letter without a copy
    */
   public record Match(
-      String topic, Found found, Instant storedAt, String keyToken, List<Received> versions) {}
+      String topic, Found found, Instant storedAt, String locator, List<Received> versions) {}
 
   /**
-   * Finds the first scheduled or waiting messages, or the newest kept or retrying ones, with one
+   * Finds the first scheduled or waiting messages, or the newest ones of other tables, with one
    * body in memory at a time.
    *
    * @param mapper reduces a match to what the caller keeps; it may be called again for a row
@@ -139,6 +140,7 @@ public final class JdbcMessageSearch {
       case SCHEDULED -> OutboxTables.SCHEDULED;
       case OUTBOX -> OutboxTables.PENDING_MESSAGES;
       case KEPT -> OutboxTables.SENT_MESSAGES;
+      case LETTER -> RecordedLetterRows.TABLE;
       default -> RetryMessageRows.TABLE;
     };
   }
@@ -146,12 +148,15 @@ public final class JdbcMessageSearch {
   private List<SearchedRow> findRows(
       Transaction transaction, MessagePlace table, Query query, boolean newestRetries, int maxRows)
       throws SQLException {
-    if (table == MessagePlace.RETRYING) {
-      return new RetryMessageSearch(transaction)
-          .find(topic, query.ids, query.key, query.text, newestRetries, maxRows);
-    }
-    String id = query.ids.isEmpty() ? null : query.ids.get(0);
-    return new OutboxSearch(transaction, table).find(topic, id, query.key, query.text, maxRows);
+    return switch (table) {
+      case RETRYING ->
+          new RetryMessageSearch(transaction)
+              .find(topic, query.ids, query.key, query.text, newestRetries, maxRows);
+      case LETTER -> new RecordedLetterSearch(transaction).find(topic, query, maxRows);
+      default ->
+          new OutboxSearch(transaction, table)
+              .find(topic, query.ids, query.key, query.text, maxRows);
+    };
   }
 
   private <T> List<T> readMatches(
@@ -180,12 +185,12 @@ public final class JdbcMessageSearch {
 
   private static Match readMatch(SearchedRow row) throws SQLException {
     return new Match(
-        row.topic(), row.found(), row.storedAt(), row.keyToken(), row.versions().read());
+        row.topic(), row.found(), row.storedAt(), row.locator(), row.versions().read());
   }
 
   /**
-   * Reads a table of scheduled, waiting or retrying messages once, for comparisons that SQL cannot
-   * make. It reads by pages, in short transactions.
+   * Reads a table of messages once, for comparisons that SQL cannot make. It reads by pages, in
+   * short transactions.
    *
    * @param topics selects the rows that the visitor receives
    * @param beforePage may end the scan by an exception
@@ -239,9 +244,14 @@ public final class JdbcMessageSearch {
             return ExactMatches.NOT_SEARCHED;
           }
           List<SearchedRow> rows =
-              table == MessagePlace.RETRYING
-                  ? new RetryMessageSearch(transaction).findInAllTopics(term, SCAN_PAGE_ROWS)
-                  : new OutboxSearch(transaction, table).findInAllTopics(term, SCAN_PAGE_ROWS);
+              switch (table) {
+                case RETRYING ->
+                    new RetryMessageSearch(transaction).findInAllTopics(term, SCAN_PAGE_ROWS);
+                case LETTER ->
+                    new RecordedLetterSearch(transaction).findInAllTopics(term, SCAN_PAGE_ROWS);
+                default ->
+                    new OutboxSearch(transaction, table).findInAllTopics(term, SCAN_PAGE_ROWS);
+              };
           for (SearchedRow row : rows) {
             if (topics.test(row.topic())) {
               visitor.accept(readMatch(row));
@@ -281,9 +291,13 @@ public final class JdbcMessageSearch {
       for (int page = 0; page < SCAN_PAGES_PER_TRANSACTION; page++) {
         beforePage.run();
         List<SearchedRow> rows =
-            table == MessagePlace.RETRYING
-                ? new RetryMessageSearch(transaction).readPage(lastRow, SCAN_PAGE_ROWS)
-                : new OutboxSearch(transaction, table).readPage(lastRow, SCAN_PAGE_ROWS);
+            switch (table) {
+              case RETRYING ->
+                  new RetryMessageSearch(transaction).readPage(lastRow, SCAN_PAGE_ROWS);
+              case LETTER ->
+                  new RecordedLetterSearch(transaction).readPage(lastRow, SCAN_PAGE_ROWS);
+              default -> new OutboxSearch(transaction, table).readPage(lastRow, SCAN_PAGE_ROWS);
+            };
         for (SearchedRow row : rows) {
           if (topics.test(row.topic())) {
             visitor.accept(readMatch(row));

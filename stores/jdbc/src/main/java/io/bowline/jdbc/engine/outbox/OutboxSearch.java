@@ -109,21 +109,22 @@ public final class OutboxSearch {
    * Finds the first messages of a topic, or the newest kept ones, by id, key and text, of which
    * null matches all.
    *
+   * @param ids empty for any
    * @param text selects the rows that have it anywhere in their message, also outside of the body
    */
   public List<SearchedRow> find(
-      String topic, @Nullable String id, @Nullable String key, @Nullable String text, int maxRows)
+      String topic, List<String> ids, @Nullable String key, @Nullable String text, int maxRows)
       throws SQLException {
     String storedTopic = RowKey.truncateName(topic);
-    String storedId = id == null ? null : RowKey.truncateName(id);
+    List<String> storedIds = ids.stream().map(RowKey::truncateName).toList();
     String condition = "o.topic = ?";
     List<Object> values = new ArrayList<>(List.of(storedTopic));
     if (kept) {
       condition += " and " + anyKeepingOutbox(values);
     }
-    if (storedId != null) {
-      condition += " and o.message_id = ?";
-      values.add(storedId);
+    if (!ids.isEmpty()) {
+      condition += " and o.message_id in (?" + ", ?".repeat(ids.size() - 1) + ")";
+      values.addAll(storedIds);
     }
     if (key != null) {
       condition += " and o.line_key = ?";
@@ -139,7 +140,7 @@ public final class OutboxSearch {
             "null", condition, scheduled ? "o.due_at, o.id" : kept ? "o.id desc" : "o.id", values)
         .stream()
         .filter(row -> row.topic().equals(storedTopic))
-        .filter(row -> storedId == null || row.found().id().equals(storedId))
+        .filter(row -> ids.isEmpty() || storedIds.contains(row.found().id()))
         .toList();
   }
 

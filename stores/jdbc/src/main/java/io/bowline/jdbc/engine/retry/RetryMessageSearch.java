@@ -101,10 +101,12 @@ public final class RetryMessageSearch {
     String query =
         SELECT_MESSAGES.formatted(
             SMALL_MESSAGE,
-            isNamed + " or position(? in m.body) > 0 or position(? in m.edited_body) > 0",
+            isNamed
+                + " or position(? in k.whole_key) > 0"
+                + " or position(? in m.body) > 0 or position(? in m.edited_body) > 0",
             "case when %s then 0 else 1 end, m.stored_at desc, m.row_id desc".formatted(isNamed));
     return transaction.queryWithLimit(
-        query, this::readRow, name, name, text, text, name, name, maxRows);
+        query, this::readRow, name, name, name, text, text, name, name, maxRows);
   }
 
   /** Reads the rows of all topics that follow a row, or the first ones after null. */

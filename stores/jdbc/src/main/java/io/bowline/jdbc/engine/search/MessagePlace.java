@@ -15,6 +15,10 @@ public enum MessagePlace {
   RETRYING,
   /** The message is in the retry store, and its key is parked. */
   RETRY_PARKED,
+  /** A group has recorded the message as a dead letter, or as shed. */
+  LETTER,
+  /** A group has recorded that its dead letter was discarded. */
+  LETTER_DISCARDED,
   /** The message is recorded as processed, by an inbox or a dedupe store. */
   APPLIED
 }

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * one is in memory at a time.
  *
  * @param storedAt when the row was written
- * @param keyToken the token of its key in an outbox; empty for other tables
+ * @param locator the token of its key in an outbox, or the topic of a recorded letter; else empty
  * @param primaryKey where a scan continues
  */
 public record SearchedRow(
     String topic,
     Found found,
     Instant storedAt,
-    String keyToken,
+    String locator,
     List<Object> primaryKey,
     VersionReader versions) {
   /** The largest message that a scan reads together with its row: 8 KiB. */
