@@ -7,6 +7,7 @@ import io.bowline.cli.find.MessageMatcher;
 import io.bowline.cli.find.MessageSearch;
 import io.bowline.cli.find.SearchControl;
 import io.bowline.cli.find.SearchRequest;
+import io.bowline.cli.find.SearchRequest.Choice;
 import io.bowline.cli.find.SearchResult;
 import io.bowline.cli.find.TimeRange;
 import io.bowline.cli.find.TopicFingerprint;
@@ -83,7 +84,6 @@ final class ConsoleSearch implements SearchControl {
   private volatile boolean cancelled;
 
   private ConsoleTopology topology;
-  private List<String> namedLikeDeadLetters = List.of();
   private @Nullable Bowline connection;
   private DeadLetterGroupFinder.Result deadLetters =
       new DeadLetterGroupFinder.Result(List.of(), List.of(), Map.of());
@@ -106,7 +106,7 @@ final class ConsoleSearch implements SearchControl {
 
   void run() {
     listBrokerTopics();
-    boolean knowsAllDeadLetterTopics = unchecked.isEmpty();
+    Choice choice = unchecked.isEmpty() ? Choice.COMPLETE : Choice.INCOMPLETE;
     MessageSearch search = prepareSearch();
     List<String> topics = question.topic == null ? chooseTopics(search) : List.of(question.topic);
     topicCount = topics.size();
@@ -121,12 +121,7 @@ final class ConsoleSearch implements SearchControl {
       showProgress(topic, 0, 0);
       List<String> groups =
           named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic);
-      add(
-          search.search(
-              topic,
-              groups,
-              chooseDeadLetterTopics(topic, knowsAllDeadLetterTopics),
-              () -> connection));
+      add(search.search(topic, groups, chooseDeadLetterTopics(topic, choice)));
     }
     search.listLargeTables().forEach(part -> skip(part.what(), part.why()));
   }
@@ -146,17 +141,10 @@ final class ConsoleSearch implements SearchControl {
   }
 
   private MessageSearch prepareSearch() {
-    MessageMatcher ofAll =
-        new MessageMatcher(
-            SearchRequest.Criteria.asTyped(question.term, question.time),
-            OptionalInt.of(MAX_BODY_BYTES),
-            true);
+    int bodyBytes = question.messageId == null ? MAX_BODY_BYTES : PageFormatter.MAX_BODY_BYTES;
+    SearchRequest.Criteria criteria = SearchRequest.Criteria.asTyped(question.term, question.time);
     MessageMatcher matcher =
-        question.messageId == null
-            ? ofAll
-            : ofAll.restrictTo(question.messageId, PageFormatter.MAX_BODY_BYTES);
-    List<String> only = question.topic == null ? named.topics() : List.of(question.topic);
-    Set<String> spellings = Set.copyOf(topology.spellings().inStores(only));
+        new MessageMatcher(criteria, OptionalInt.of(bodyBytes), true, question.messageId);
     return new MessageSearch(
         new SearchRequest(
             matcher,
@@ -166,9 +154,10 @@ final class ConsoleSearch implements SearchControl {
             question.newest,
             DeadLetterAccess.OPERATION_TIMEOUT),
         this,
+        () -> connection,
         stores.all().stream().map(ConsoleStores.CachedStore::store).toList(),
         index -> stores.all().get(index).queryCache().displayAddress(),
-        topic -> only.isEmpty() || spellings.contains(topic));
+        question.topic == null ? named.topics() : List.of(question.topic));
   }
 
   private @Nullable String reasonToEnd(MessageSearch search) {
@@ -190,18 +179,8 @@ final class ConsoleSearch implements SearchControl {
       connection = bowline;
       topology.omissionWarnings().forEach(why -> skip("some topics or groups", why));
       deadLetters.omissions().forEach(why -> skip("some dead letters", why));
-      listOtherDeadLetterTopics(bowline);
     } catch (RuntimeException failed) {
       skip("the broker", String.valueOf(failed.getMessage()));
-    }
-  }
-
-  /** A console for named topics does not show these, but a group may send its letters there. */
-  private void listOtherDeadLetterTopics(Bowline bowline) {
-    try {
-      namedLikeDeadLetters = MessageSearch.listTopicsNamedLikeDeadLetters(bowline.admin());
-    } catch (RuntimeException failed) {
-      skip("dead-letter topics that were not named", String.valueOf(failed.getMessage()));
     }
   }
 
@@ -278,26 +257,19 @@ final class ConsoleSearch implements SearchControl {
    * Chooses where the dead letters of a topic are searched. A topic that had none of them when it
    * was read may get its first during the search, if it has the name for that or no group.
    */
-  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(String topic, boolean areAllKnown) {
+  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(String topic, Choice choice) {
     List<String> own = deadLetterTopicsOf(topic);
-    Predicate<String> isOther =
-        dead ->
-            Stream.concat(Stream.of(topic), own.stream())
-                .noneMatch(known -> topology.spellings().areSame(known, dead));
     Map<String, TopicFingerprint> withoutLetters = new TreeMap<>();
     deadLetters
         .contentsByTopic()
         .forEach((dead, read) -> {
-          if (isOther.test(dead)
-              && (namedLikeDeadLetters.contains(dead) || groupsOf(dead).isEmpty())) {
+          if (Stream.concat(Stream.of(topic), own.stream())
+                  .noneMatch(known -> topology.spellings().areSame(known, dead))
+              && (MessageSearch.isNamedLikeDeadLetters(dead) || groupsOf(dead).isEmpty())) {
             withoutLetters.put(dead, read.fingerprint());
           }
         });
-    List<String> others =
-        namedLikeDeadLetters.stream()
-            .filter(dead -> isOther.test(dead) && !withoutLetters.containsKey(dead))
-            .toList();
-    return new SearchRequest.DeadLetterTopics(own, others, withoutLetters, areAllKnown);
+    return new SearchRequest.DeadLetterTopics(own, withoutLetters, choice);
   }
 
   void skip(String what, String why) {

@@ -87,18 +87,21 @@ final class DeadLetterSearch {
     return isForSearchedTopic;
   }
 
-  /** Adds the newest matching letters to the findings. */
-  void read() {
+  /**
+   * Adds the newest matching letters to the findings.
+   *
+   * @param withoutLetters a state in which the topic had no letter of the searched one; or null
+   */
+  void readUnless(@Nullable TopicFingerprint withoutLetters) {
+    fingerprint = withoutLetters;
+    if (withoutLetters != null) {
+      return;
+    }
     readLetters();
     messagesOfOtherClients.stream().map(Match::toSighting).forEach(findings::add);
     if (letters.hasOverflowed() || messagesOfOtherClients.hasOverflowed()) {
       findings.recordLimitExceeded(partName(), "newest");
     }
-  }
-
-  /** Replaces {@link #read} for a topic that had no letter of the searched one in this state. */
-  void markAsRead(TopicFingerprint withoutLetters) {
-    fingerprint = withoutLetters;
   }
 
   /**
@@ -128,20 +131,16 @@ final class DeadLetterSearch {
   private boolean hasChanged() {
     TopicFingerprint before = fingerprint;
     return before != null
-        && findings
-            .attempt(
-                partName(),
-                DEAD_LETTERS,
-                () -> {
-                  try (BacklogCursor cursor = openCursor().orElse(null)) {
-                    if (cursor == null) {
-                      throw new IllegalStateException("the topic could not be opened again");
-                    }
-                    cursor.rewind(null);
-                    return !before.matches(cursor);
-                  }
-                })
-            .orElse(false);
+        && findings.attempt(partName(), DEAD_LETTERS, () -> !stillMatches(before)).orElse(false);
+  }
+
+  private boolean stillMatches(TopicFingerprint before) {
+    try (BacklogCursor cursor =
+        openCursor()
+            .orElseThrow(() -> new IllegalStateException("the topic could not be opened again"))) {
+      cursor.rewind(null);
+      return before.matches(cursor);
+    }
   }
 
   private String partName() {
@@ -213,16 +212,8 @@ final class DeadLetterSearch {
   }
 
   private Optional<BacklogCursor> openCursor() {
-    Optional<BacklogCursor> opened = bowline.admin().browse(deadLetterTopic);
-    for (String group : knownGroups) { // some brokers can be browsed only for a group
-      opened =
-          opened.or(() -> bowline.admin().browse(deadLetterTopic, ReplayBuilder.reader(group)));
-    }
-    if (opened.isEmpty() && knownGroups.isEmpty()) {
-      opened =
-          findings.control.anyGroup().flatMap(any -> bowline.admin().browse(deadLetterTopic, any));
-    }
-    return opened;
+    List<String> readers = knownGroups.stream().map(ReplayBuilder::reader).toList();
+    return findings.reader.browse(bowline.admin(), deadLetterTopic, readers);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.access.MultiStoreOptions;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.find.SearchRequest.Choice;
 import io.bowline.cli.find.SearchRequest.Leniency;
 import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.CommandOutput;
@@ -23,10 +24,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -248,26 +250,17 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       SearchRequest request, List<StoreConnector> stores, CommandStopSignal stop) {
     List<Bowline> connections = new ArrayList<>();
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      Predicate<String> isTopic =
-          name ->
-              connections.isEmpty()
-                  ? name.equals(topic)
-                  : NameSpellings.of(connections.getFirst().admin()).areSame(name, topic);
-      SearchRequest.DeadLetterTopics letters =
-          noDeadLetters || !namedDeadLetterTopics.isEmpty()
-              ? new SearchRequest.DeadLetterTopics(
-                  namedDeadLetterTopics.stream().distinct().toList(), List.of())
-              : null;
+      Supplier<@Nullable Bowline> broker =
+          () -> {
+            connections.add(brokerOptions.connect());
+            return connections.getFirst();
+          };
+      List<String> named = namedDeadLetterTopics;
+      Choice choice = noDeadLetters || !named.isEmpty() ? Choice.NAMED : Choice.NONE;
       SearchControl control = new TerminalControl(progress, stop, readTimeout);
-      return new MessageSearch(request, control, stores, i -> "store " + (i + 1), isTopic)
-          .search(
-              topic,
-              groups,
-              letters,
-              () -> {
-                connections.add(brokerOptions.connect());
-                return connections.getFirst();
-              });
+      return new MessageSearch(
+              request, control, broker, stores, i -> "store " + (i + 1), List.of(topic))
+          .search(topic, groups, new SearchRequest.DeadLetterTopics(named, Map.of(), choice));
     } finally {
       connections.forEach(Bowline::close);
     }
@@ -355,7 +348,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     Names.required("topic", topic);
     return new SearchRequest(
         new MessageMatcher(
-            criteria, showBodies ? OptionalInt.of(bytes) : OptionalInt.empty(), pretty),
+            criteria, showBodies ? OptionalInt.of(bytes) : OptionalInt.empty(), pretty, null),
         joinReplayGroup,
         allLanes,
         limit,

@@ -40,11 +40,11 @@ public final class FoundMessage {
    */
   public record Meaning(String label, String level, String detail) {}
 
-  FoundMessage(String topic, String id, List<Sighting> sightings, Set<Evidence> searched) {
+  FoundMessage(String topic, String id, Stream<Sighting> sightings, Set<Evidence> searched) {
     this.topic = topic;
     this.id = id;
     this.sightings =
-        sightings.stream()
+        sightings
             .sorted(
                 Comparator.comparing(
                         (Sighting one) -> Objects.requireNonNullElse(one.place().group(), ""))

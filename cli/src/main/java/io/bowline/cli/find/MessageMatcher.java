@@ -72,12 +72,9 @@ public final class MessageMatcher {
   /**
    * @param bodyBytes how many bytes are kept of each body, and of its headers; empty to keep none
    * @param withExcerpts whether the part of a body around its match is kept too
+   * @param onlyId the only message that can match; null for any
    */
-  public MessageMatcher(Criteria criteria, OptionalInt bodyBytes, boolean withExcerpts) {
-    this(criteria, bodyBytes, withExcerpts, null);
-  }
-
-  private MessageMatcher(
+  public MessageMatcher(
       Criteria criteria, OptionalInt bodyBytes, boolean withExcerpts, @Nullable String onlyId) {
     this.criteria = criteria;
     this.bodyBytes = bodyBytes;
@@ -107,11 +104,6 @@ public final class MessageMatcher {
   /** Removes what a page adds to a text: escapes, and an ellipsis where it is cut. */
   private static String undoDisplay(String shown) {
     return BidiControls.unescape(shown.replaceAll("^… *|…$", ""));
-  }
-
-  /** Returns a matcher for one of the matching messages, which keeps this many bytes of it. */
-  public MessageMatcher restrictTo(String messageId, int bytes) {
-    return new MessageMatcher(criteria, OptionalInt.of(bytes), withExcerpts, messageId);
   }
 
   /**

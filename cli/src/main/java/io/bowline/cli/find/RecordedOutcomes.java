@@ -5,11 +5,16 @@ import io.bowline.Bowline;
 import io.bowline.cli.repair.Store;
 import io.bowline.cli.find.Place.State;
 import io.bowline.cli.repair.GroupCopies;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.gap.Gap;
 import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.message.Stamp;
+import io.bowline.redis.RedisAccess;
+import io.bowline.redis.RedisDedupeStore;
 import io.bowline.repair.engine.JudgedMessage;
+import io.bowline.repair.engine.KeptNumbers.SentNumber;
 import io.bowline.repair.engine.MessageVerdict;
 import io.bowline.repair.engine.Progress;
 import io.bowline.repair.engine.Receiver;
@@ -22,7 +27,11 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,81 +40,124 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordedOutcomes {
   private final SearchFindings findings;
-  private final List<StoreSearch> stores;
+  private final List<DatabaseSearch> databases;
+  private final Map<Place.StoreName, Store> stores;
   private final List<Reader> readers = new ArrayList<>();
 
   /** A group of the topic, as a database that knows it spells both. */
-  private record Reader(StoreSearch store, Receiver receiver, boolean hasInbox) {}
+  private record Reader(Place.StoreName store, Receiver receiver, boolean hasInbox) {}
 
-  RecordedOutcomes(SearchFindings findings, List<StoreSearch> stores) {
+  /**
+   * @param stores all stores, including the databases
+   */
+  RecordedOutcomes(
+      SearchFindings findings, List<DatabaseSearch> databases, Map<Place.StoreName, Store> stores) {
     this.findings = findings;
+    this.databases = databases;
     this.stores = stores;
   }
 
-  /** Finds the groups that the databases know, which a broker such as RabbitMQ may not list. */
-  List<String> findGroups() {
-    for (StoreSearch store : stores) {
-      if (store.isUsableDatabase() && !findings.messageIds().isEmpty()) {
-        findings
-            .attempt("the groups in " + store.name.label(), Set.of(), () -> findReaders(store))
-            .ifPresent(readers::addAll);
-      }
-    }
-    return readers.stream().map(one -> one.receiver.group()).toList();
-  }
-
-  private List<Reader> findReaders(StoreSearch store) {
-    return JdbcRepair.findGroups(store.database()).stream()
-        .filter(one -> findings.topicNamesInStores().contains(one.topic()))
-        .map(one -> JdbcRepair.openReceiver(store.database(), one.topic(), one.group()))
-        .map(one -> new Reader(store, one, one.effects().findCompleteSince().isPresent()))
-        .toList();
-  }
-
-  /**
-   * Must be called last, since it adds only what no other place has said.
-   *
-   * @param groups those that each sent message gets a line for
-   */
-  void addToFindings(@Nullable Bowline bowline, Collection<String> groups) {
-    Map<String, List<Sighting>> byId = findings.sightingsById();
-    findings.revise(one -> reviseIfRecordedLetter(one, byId.getOrDefault(one.id(), List.of())));
+  /** Must be called last, since it adds only what no other place has said. */
+  void addToFindings(@Nullable Bowline bowline, Collection<String> listedGroups) {
+    Set<String> knownGroups = findGroups(listedGroups);
+    // Inboxes and dedupe stores can be read only by group and message id.
+    Set<String> ids = findings.idsToLookUpInStores();
+    Set<String> names = new TreeSet<>(findings.spellings.inStores(knownGroups));
+    databases.forEach(search -> search.searchProcessedIds(findings, names, ids));
+    stores.forEach((name, store) -> searchUnlessSql(name, store, names, ids));
+    findings.reviseLetters(this::reviseIfRecorded);
     for (Reader reader : readers) {
       if (bowline != null && reader.hasInbox) {
         judge(bowline, reader);
       }
       searchGaps(reader.store, reader.receiver.topic(), reader.receiver.group());
     }
-    for (String group : groups) {
-      stores.stream()
-          .filter(store -> store.store.kind() == Store.Kind.REDIS)
-          .forEach(store -> searchGaps(store, findings.topic, group));
-      addUnknownOutcomes(group);
+    // A store still knows a group that was removed from the broker.
+    (listedGroups.isEmpty() ? knownGroups : listedGroups).forEach(this::addUnknownOutcomes);
+    if (!stores.isEmpty() && knownGroups.isEmpty() && !findings.messageIds().isEmpty()) {
+      findings.recordUnchecked(
+          "inboxes and dedupe stores", "no group of the topic is known. Give --group");
+    }
+  }
+
+  /** Adds the groups that other places know, which a broker such as RabbitMQ may not list. */
+  private Set<String> findGroups(Collection<String> listed) {
+    for (DatabaseSearch search : databases) {
+      if (search.isReachable() && !findings.messageIds().isEmpty()) {
+        findings
+            .attempt("the groups in " + search.store.label(), Set.of(), () -> findReaders(search))
+            .ifPresent(readers::addAll);
+      }
+    }
+    Set<String> groups = new TreeSet<>(listed);
+    readers.forEach(one -> groups.add(one.receiver.group()));
+    findings
+        .sightings()
+        .flatMap(one -> Stream.ofNullable(one.place().group()))
+        .forEach(groups::add);
+    return groups;
+  }
+
+  private List<Reader> findReaders(DatabaseSearch search) {
+    return JdbcRepair.findGroups(search.database).stream()
+        .filter(one -> findings.topicNamesInStores().contains(one.topic()))
+        .map(one -> JdbcRepair.openReceiver(search.database, one.topic(), one.group()))
+        .map(one -> new Reader(search.store, one, one.effects().findCompleteSince().isPresent()))
+        .toList();
+  }
+
+  private void searchUnlessSql(
+      Place.StoreName name, Store store, Set<String> groups, Set<String> ids) {
+    if (store.kind() == Store.Kind.MONGODB) {
+      findings.recordIncomplete(Evidence.PROCESSED_IDS);
+      findings.recordUnchecked(
+          "outboxes and inbox in " + name.label(), "this command does not search MongoDB");
+    } else if (store.kind() == Store.Kind.REDIS) {
+      Runnable search = () -> searchRedis(name, store.redisAddress(), groups, ids);
+      findings.searchPart(
+          "dedupe store in " + name.label(), Set.of(Evidence.PROCESSED_IDS), search);
+      groups.forEach(group -> searchGaps(name, findings.topic, group));
+    }
+  }
+
+  private void searchRedis(
+      Place.StoreName name, String address, Set<String> groups, Set<String> ids) {
+    List<String> topics = findings.topicNamesInStores();
+    try (RedisAccess redis = WrongUsage.wrapIllegalArgument(() -> RedisAccess.connect(address))) {
+      RedisDedupeStore dedupe = RedisDedupeStore.in(redis);
+      for (String group : groups) {
+        for (String id : ids) {
+          if (topics.stream().anyMatch(one -> dedupe.isDone(new DedupeKey(one, group, id)))) {
+            findings.addProcessed(name, "dedupe store", group, id, null);
+          }
+        }
+      }
     }
   }
 
   /** The broker's letter says more than its record, which also outlasts a replay. */
-  private @Nullable Sighting reviseIfRecordedLetter(Sighting record, List<Sighting> sameId) {
-    if (!(record.place() instanceof Place.DeadLetter letter) || letter.recordedIn() == null) {
+  private @Nullable Sighting reviseIfRecorded(Sighting record, Place.DeadLetter letter) {
+    if (letter.recordedIn() == null) {
       return record;
     }
-    List<Sighting> others = sameId.stream().filter(one -> !one.equals(record)).toList();
-    List<Place> places =
-        others.stream().filter(one -> isOf(letter.group(), one)).map(Sighting::place).toList();
-    if (places.stream().anyMatch(Place.DeadLetter.class::isInstance)
-        && (record.content().version() == null
-            || others.stream()
-                .anyMatch(one -> one.content().checksum() == record.content().checksum()))) {
-      return null;
+    List<Sighting> others =
+        findings.sightingsOf(record.id()).filter(one -> !one.equals(record)).toList();
+    boolean hasOtherBody =
+        record.content().version() != null
+            && others.stream()
+                .noneMatch(one -> one.content().checksum() == record.content().checksum());
+    State state = letter.state();
+    for (Place place :
+        others.stream().filter(one -> isOf(letter.group(), one)).map(Sighting::place).toList()) {
+      if (place instanceof Place.DeadLetter other && other.recordedIn() == null && !hasOtherBody) {
+        return null;
+      }
+      if (place.state() == State.APPLIED
+          || (place.state() == State.WAITING && place.replays() > 0)) {
+        state = State.REPLAYED;
+      }
     }
-    boolean wasReplayed =
-        places.stream()
-            .anyMatch(one ->
-                one.state() == State.APPLIED
-                    || (one.state() == State.WAITING && one.replays() > 0));
-    return wasReplayed && letter.state() == State.DEAD_LETTER
-        ? record.in(letter.in(State.REPLAYED))
-        : record;
+    return record.in(letter.in(state));
   }
 
   private void judge(Bowline bowline, Reader reader) {
@@ -115,13 +167,13 @@ final class RecordedOutcomes {
         findings.idsWith(one ->
             one.place() instanceof Place.DeadLetter letter
                 && letter.state() == State.DEAD_LETTER
-                && reader.store.name.equals(letter.recordedIn())
+                && reader.store.equals(letter.recordedIn())
                 && isOf(group, one));
     if (kept.isEmpty() && recorded.isEmpty()) {
       return;
     }
     findings.searchPart(
-        "the verdicts of group %s in %s".formatted(group, reader.store.name.label()),
+        "the verdicts of group %s in %s".formatted(group, reader.store.label()),
         Set.of(),
         () -> {
           List<Sender> senders = findSenders(reader.receiver.topic());
@@ -156,9 +208,9 @@ final class RecordedOutcomes {
   }
 
   private List<Sender> findSenders(String topic) {
-    return stores.stream()
-        .filter(StoreSearch::isUsableDatabase)
-        .flatMap(store -> JdbcRepair.findSenders(store.database(), topic).stream())
+    return databases.stream()
+        .filter(DatabaseSearch::isReachable)
+        .flatMap(search -> JdbcRepair.findSenders(search.database, topic).stream())
         .toList();
   }
 
@@ -176,17 +228,17 @@ final class RecordedOutcomes {
           default -> Set.of(State.APPLIED);
         };
     if (findings
-        .idsWith(one -> isOf(group, one) && sayingAsMuch.contains(one.place().state()))
-        .contains(judged.id())) {
+        .sightingsOf(judged.id())
+        .anyMatch(one -> isOf(group, one) && sayingAsMuch.contains(one.place().state()))) {
       return;
     }
     State state =
         verdict.severity() == MessageVerdict.Severity.LOSS ? State.MISSING : State.NOT_APPLIED;
     findings.addRecord(
         verdict == MessageVerdict.APPLIED
-            ? new Place.Processed(reader.store.name, "inbox", group, "")
+            ? new Place.Processed(reader.store, "inbox", group, "")
             : new Place.Judged(
-                "inbox in " + reader.store.name.label(), group, state, verdict, verdict.label()),
+                "inbox in " + reader.store.label(), group, state, verdict, verdict.label()),
         judged.id(),
         null);
   }
@@ -199,10 +251,10 @@ final class RecordedOutcomes {
     return ids;
   }
 
-  private void searchGaps(StoreSearch store, String topic, String group) {
+  private void searchGaps(Place.StoreName store, String topic, String group) {
     Set<String> ids = idsWithoutOutcome(group);
     if (!ids.isEmpty()) {
-      String where = "gaps in " + store.name.label();
+      String where = "gaps in " + store.label();
       Place missing =
           new Place.Judged(where, group, State.MISSING, null, "in a gap that the group reports");
       findings
@@ -211,9 +263,11 @@ final class RecordedOutcomes {
     }
   }
 
-  private static List<Gap> readGaps(StoreSearch store, String topic, String group) {
+  private List<Gap> readGaps(Place.StoreName name, String topic, String group) {
     try {
-      return store.store.gaps(saved -> saved.gaps(topic, group)).stream()
+      return Objects.requireNonNull(stores.get(name))
+          .gaps(saved -> saved.gaps(topic, group))
+          .stream()
           .filter(gap -> gap.state() == Gap.State.GAP)
           .toList();
     } catch (UnreadableTable unreadable) {
@@ -227,30 +281,25 @@ final class RecordedOutcomes {
   /** A message is lost if a gap has its number, and the group has read no other copy of it. */
   private Set<String> selectLost(Set<String> ids, String group, List<Gap> gaps) {
     Set<String> lost = findings.idsWith(one -> isInGap(one, gaps));
-    if (!gaps.isEmpty()) {
-      for (Sender sender : findSenders(gaps.getFirst().chain().topic())) {
-        for (Gap gap : gaps) {
-          Gap.Chain of = gap.chain();
-          sender
-              .numbers()
-              .forEachPageOfChain(
-                  new SentChain(of.topic(), of.lane(), of.source(), of.epoch()),
-                  gap.from(),
-                  gap.to(),
-                  page -> {
-                    findings.reader.failIfCancelledOrLate();
-                    page.stream()
-                        .map(sent -> sent.idColumn())
-                        .filter(ids::contains)
-                        .forEach(lost::add);
-                    return true;
-                  });
-        }
-      }
+    Predicate<List<SentNumber>> collector =
+        page -> {
+          findings.reader.failIfCancelledOrLate();
+          page.stream().map(SentNumber::idColumn).filter(ids::contains).forEach(lost::add);
+          return true;
+        };
+    for (Sender sender :
+        gaps.isEmpty() ? List.<Sender>of() : findSenders(gaps.getFirst().topic())) {
+      gaps.forEach(gap ->
+          sender.numbers().forEachPageOfChain(chainOf(gap), gap.from(), gap.to(), collector));
     }
     lost.retainAll(ids);
     lost.removeAll(findings.idsWith(one -> isOf(group, one) && !isInGap(one, gaps)));
     return lost;
+  }
+
+  private static SentChain chainOf(Gap gap) {
+    return new SentChain(
+        gap.topic(), gap.chain().lane(), gap.chain().source(), gap.chain().epoch());
   }
 
   private static boolean isInGap(Sighting copy, List<Gap> gaps) {
@@ -260,9 +309,10 @@ final class RecordedOutcomes {
         && number != null
         && gaps.stream()
             .anyMatch(gap ->
-                gap.chain().source().equals(stamp.source())
-                    && gap.chain().epoch() == stamp.epoch()
-                    && gap.chain().lane() == number.lane()
+                chainOf(gap)
+                        .equals(
+                            new SentChain(
+                                gap.topic(), number.lane(), stamp.source(), stamp.epoch()))
                     && gap.from() <= number.sequence()
                     && number.sequence() <= gap.to());
   }

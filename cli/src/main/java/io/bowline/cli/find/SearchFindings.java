@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -39,25 +39,20 @@ final class SearchFindings {
   final SearchControl control;
   final NameSpellings spellings;
 
-  private final List<Sighting> sightings = new ArrayList<>();
+  private final Map<String, List<Sighting>> sightingsById = new LinkedHashMap<>();
 
-  private final Set<List<?>> identities = new HashSet<>();
-
-  /** The ids of the messages found so far. */
-  private final Set<String> followedIds = new HashSet<>();
+  /** The messages in the topic, in its order. */
+  private final Set<String> idsInTopic = new LinkedHashSet<>();
 
   private final Set<String> checkedParts = new LinkedHashSet<>();
   private final Set<SkippedCheck> uncheckedParts = new LinkedHashSet<>();
+  private final List<SkippedCheck> optionalParts = new ArrayList<>();
   private final Set<Evidence> searched = EnumSet.allOf(Evidence.class);
 
   /** By message id: the ids under which a group with an {@code idHeader} would record it. */
   private final Map<String, Set<String>> headerIdsByMessageId = new LinkedHashMap<>();
 
   private final Set<SearchControl.Bound> reachedBounds = EnumSet.noneOf(SearchControl.Bound.class);
-
-  /** What counts as not checked only if nothing is found, with its note for the other case. */
-  private final Map<SkippedCheck, String> notesByOptionalPart = new LinkedHashMap<>();
-
   private int failureExitStatus = ExitStatus.OK;
 
   SearchFindings(
@@ -75,50 +70,54 @@ final class SearchFindings {
   }
 
   MessageMatcher.Fit fit(Received message) {
-    return request.matcher().fit(message, followedIds);
+    return request.matcher().fit(message, sightingsById.keySet());
   }
 
   /** The range of time selects messages, and hides no copy of one that was found elsewhere. */
   boolean isInRange(Received message, @Nullable Instant at) {
-    return followedIds.contains(message.id()) || request.criteria().time().mayContain(at);
+    return sightingsById.containsKey(message.id()) || request.criteria().time().mayContain(at);
   }
 
   /** Adds a sighting, and lets later places match the copies of its message by their id. */
   void add(Sighting sighting) {
-    sightings.add(sighting);
-    followedIds.add(sighting.id());
-    identities.add(identityOf(sighting));
+    sightingsById.computeIfAbsent(sighting.id(), _ -> new ArrayList<>()).add(sighting);
+    if (sighting.inTopic() != null) {
+      idsInTopic.add(sighting.id());
+    }
   }
 
   /** Adds what a second look has seen, unless the first one had it. */
   void addIfNew(Sighting sighting) {
-    if (!identities.contains(identityOf(sighting))) {
+    if (sightingsOf(sighting.id()).noneMatch(one -> identityOf(one).equals(identityOf(sighting)))) {
       add(sighting);
     }
   }
 
   private static List<?> identityOf(Sighting one) {
+    Place place = one.place();
     return Arrays.asList(
-        one.id(), one.place().where(), one.place().group(), one.place().replays(), one.since());
+        place.getClass(), place.where(), place.group(), place.replays(), one.since());
   }
 
-  /** Replaces each sighting, or removes it by returning null. */
-  void revise(Function<Sighting, @Nullable Sighting> revision) {
-    List<Sighting> revised =
-        sightings().flatMap(one -> Stream.ofNullable(revision.apply(one))).toList();
-    sightings.clear();
-    sightings.addAll(revised);
+  /** Replaces each dead letter, or removes it by returning null. */
+  void reviseLetters(BiFunction<Sighting, Place.DeadLetter, @Nullable Sighting> revision) {
+    sightingsById.replaceAll((_, sameId) ->
+        sameId.stream()
+            .flatMap(one ->
+                Stream.ofNullable(
+                    one.place() instanceof Place.DeadLetter letter
+                        ? revision.apply(one, letter)
+                        : one))
+            .collect(Collectors.toCollection(ArrayList::new)));
   }
 
-  /** What was found so far, in the order of finding. */
+  /** What was found so far. */
   Stream<Sighting> sightings() {
-    return sightings.stream();
+    return sightingsById.values().stream().flatMap(List::stream);
   }
 
-  /** The same, by the ids of the messages. */
-  Map<String, List<Sighting>> sightingsById() {
-    return sightings()
-        .collect(Collectors.groupingBy(Sighting::id, LinkedHashMap::new, Collectors.toList()));
+  Stream<Sighting> sightingsOf(String id) {
+    return sightingsById.getOrDefault(id, List.of()).stream();
   }
 
   /** The ids of the messages that have such a sighting. */
@@ -161,11 +160,8 @@ final class SearchFindings {
 
   /** Adds what a group has recorded of a message, with the key that only other places know. */
   void addRecord(Place place, String id, @Nullable Instant at) {
-    Optional<String> key =
-        sightings().filter(one -> one.id().equals(id)).flatMap(one -> one.key().stream()).findAny();
-    if (identities.add(Arrays.asList(id, place.where(), place.group(), place.state()))) {
-      sightings.add(new Sighting(place, id, key, at, Sighting.Content.NONE));
-    }
+    Optional<String> key = sightingsOf(id).flatMap(one -> one.key().stream()).findAny();
+    addIfNew(new Sighting(place, id, key, at, Sighting.Content.NONE));
   }
 
   /**
@@ -249,8 +245,8 @@ final class SearchFindings {
   }
 
   /** Notes a part that counts as not checked if nothing is found, and is only a note otherwise. */
-  void recordOptionalPart(SkippedCheck part, String note) {
-    notesByOptionalPart.put(part, note);
+  void recordOptionalPart(String partName, String reason) {
+    optionalParts.add(new SkippedCheck(partName, reason));
   }
 
   /** Notes that no verdict may rest on finding nothing there. */
@@ -294,26 +290,26 @@ final class SearchFindings {
   /** Returns the message id that is searched for, or else the ids that were found so far. */
   Set<String> messageIds() {
     String searchedId = request.criteria().requiredId();
-    return searchedId == null ? idsWith(_ -> true) : Set.of(searchedId);
+    return searchedId == null ? sightingsById.keySet() : Set.of(searchedId);
   }
 
   SearchResult toResult() {
-    Map<String, List<Sighting>> byId = sightingsById();
     List<FoundMessage> messages =
-        Stream.concat(idsWith(one -> one.inTopic() != null).stream(), byId.keySet().stream())
+        Stream.concat(idsInTopic.stream(), sightingsById.keySet().stream())
             .distinct()
-            .map(id ->
-                new FoundMessage(topic, id, byId.getOrDefault(id, List.of()), Set.copyOf(searched)))
+            .map(id -> new FoundMessage(topic, id, sightingsOf(id), Set.copyOf(searched)))
             .toList();
     if (messages.isEmpty()) {
-      uncheckedParts.addAll(notesByOptionalPart.keySet());
+      uncheckedParts.addAll(optionalParts);
     }
     return new SearchResult(
         topic,
         messages,
         List.copyOf(checkedParts),
         List.copyOf(uncheckedParts),
-        messages.isEmpty() ? List.of() : List.copyOf(notesByOptionalPart.values()),
+        messages.isEmpty()
+            ? List.of()
+            : optionalParts.stream().map(part -> "Not read: " + part).toList(),
         Set.copyOf(reachedBounds),
         !headerIdsByMessageId.keySet().containsAll(messageIds()),
         Math.max(

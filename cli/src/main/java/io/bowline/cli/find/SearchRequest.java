@@ -34,18 +34,21 @@ public record SearchRequest(
    * The topics in which dead letters are searched.
    *
    * @param own those that are known to be for this topic
-   * @param others those that are only named like dead letters, and may be for any topic
    * @param withoutLetters those that had no letter of this topic when they had this fingerprint
-   * @param areAllKnown false if the caller has reported that it may have missed one
    */
   public record DeadLetterTopics(
-      List<String> own,
-      List<String> others,
-      Map<String, TopicFingerprint> withoutLetters,
-      boolean areAllKnown) {
-    DeadLetterTopics(List<String> own, List<String> others) {
-      this(own, others, Map.of(), true);
-    }
+      List<String> own, Map<String, TopicFingerprint> withoutLetters, Choice choice) {}
+
+  /** How the dead-letter topics were chosen. Those that are named like one are added to most. */
+  public enum Choice {
+    /** The operator has named them all, so none is added. */
+    NAMED,
+    /** Not at all, so it is reported if no topic turns out to be for the searched one. */
+    NONE,
+    /** By reading all topics. */
+    COMPLETE,
+    /** By reading topics, and the caller has reported that it may have missed one. */
+    INCOMPLETE
   }
 
   /** A way in which a text also matches. */

@@ -6,8 +6,11 @@ import io.bowline.message.Watermark;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.engine.BacklogCursorReader;
 import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -45,6 +48,18 @@ final class TimeLimitedTopicReader {
     if (timeLeft().isZero()) {
       throw timeoutFailure();
     }
+  }
+
+  /**
+   * Opens a cursor; empty if the broker has none. Some brokers can be browsed only for a group,
+   * which may be one of another topic if this has none.
+   */
+  Optional<BacklogCursor> browse(BrokerAdmin admin, String topic, Collection<String> groups) {
+    Optional<BacklogCursor> opened = admin.browse(topic);
+    for (String group : groups.isEmpty() ? control.anyGroup().stream().toList() : groups) {
+      opened = opened.or(() -> admin.browse(topic, group));
+    }
+    return opened;
   }
 
   /** Passes each message to a visitor, and fails if the time ends first. */

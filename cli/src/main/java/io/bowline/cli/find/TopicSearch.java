@@ -5,7 +5,6 @@ import io.bowline.audit.Fact;
 import io.bowline.cli.find.BestMatches.Match;
 import io.bowline.cli.find.MessageMatcher.Fit;
 import io.bowline.cli.find.Place.State;
-import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.message.DeadLetterHeaders;
@@ -19,6 +18,7 @@ import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,11 +26,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +44,7 @@ final class TopicSearch {
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
+  private ReusedIds reusedIds = new ReusedIds();
   private boolean topicWasRead;
   private boolean overflowed;
   private boolean feedsNoQueue;
@@ -157,10 +155,11 @@ final class TopicSearch {
     String part =
         (key == null ? "topic " + topic : "the key's lanes of topic " + topic)
             + (time.isBounded() ? " " + time.describe() : "");
-    topicWasRead = read(part, this::narrowToTime, findings.request.newest(), findings::isInRange);
+    topicWasRead = read(part, null);
     if (skippedCount > 0 || time.since() != null || key != null) {
       findings.recordIncomplete(Evidence.EARLIER_MESSAGES);
     }
+    reportSkipped(findings.request.newest());
     decideFatesOfRemovedLetters(topicWasRead && skippedCount == 0 && time.until() == null);
   }
 
@@ -169,72 +168,37 @@ final class TopicSearch {
    * original or a replay of a message that was found.
    */
   void readLeftOutCopies() {
-    Set<String> ids = findings.sentIds();
-    ids.removeAll(findings.idsWith(Sighting::isOriginalInTopic));
-    if (time.until() != null) {
-      ids.addAll(findings.idsWith(one -> one.place().state() == State.REPLAYED_OR_DISCARDED));
-    }
-    boolean isRead = false;
+    decideFatesOfRemovedLetters(false);
+    Set<String> ids = findIdsWithLeftOutCopies();
     if (topicWasRead
         && !ids.isEmpty()
         && (time.isBounded() || overflowed || findings.mayMissOtherBodies())) {
-      long newest = time.isBounded() ? newestOutsideOfRange(0) : findings.request.newest();
-      isRead =
-          read(
-              "other copies in topic " + topic,
-              _ -> {},
-              newest,
-              (one, _) -> ids.contains(one.id()));
+      decideFatesOfRemovedLetters(read("other copies in topic " + topic, ids) && skippedCount == 0);
+      if (!findIdsWithLeftOutCopies().isEmpty()) {
+        reportSkipped(newestOutsideOfRange(0));
+      }
     }
-    decideFatesOfRemovedLetters(isRead && skippedCount == 0);
+  }
+
+  private Set<String> findIdsWithLeftOutCopies() {
+    Set<String> ids = findings.sentIds();
+    ids.removeAll(findings.idsWith(Sighting::isOriginalInTopic));
+    ids.addAll(findings.idsWith(one -> one.place().state() == State.REPLAYED_OR_DISCARDED));
+    return ids;
   }
 
   /**
-   * Adds the newest matches to the findings, and returns whether the topic was read. If the broker
-   * has no cursor, each group's backlog was checked instead.
+   * Adds the newest matches to the findings, and returns whether the topic was read.
+   *
+   * @param onlyIds the messages whose copies match at any time; null for those of the search
    */
-  private boolean read(
-      String part,
-      Consumer<BacklogCursor> narrowing,
-      long newest,
-      BiPredicate<Received, @Nullable Instant> isWanted) {
+  private boolean read(String part, @Nullable Set<String> onlyIds) {
     BestMatches matches = new BestMatches(oldestFirst(), true, findings.request.maxMatches());
-    ReusedIds reusedIds = new ReusedIds();
-    Supplier<Boolean> reading =
-        () -> {
-          try (BacklogCursor cursor = openCursor().orElse(null)) {
-            if (cursor == null && groups.isEmpty()) {
-              throw new IllegalStateException("this broker needs a group to read it: give --group");
-            }
-            if (cursor == null) {
-              return false;
-            }
-            cursor.rewind(key);
-            narrowing.accept(cursor);
-            skipToNewest(cursor, newest);
-            findings.reader.read(
-                topic,
-                cursor,
-                message -> {
-                  // Only the verdicts of groups need it.
-                  boolean reusesId =
-                      !unacknowledgedByGroup.isEmpty() && reusedIds.recordAndCheck(message);
-                  Fit fit = findings.fit(message);
-                  Instant at = fit == Fit.NONE ? null : cursor.storedAt(message).orElse(null);
-                  if (fit != Fit.NONE && isWanted.test(message, at)) {
-                    matches.offer(
-                        message.origin(),
-                        fit,
-                        new Sighting(placeOf(message, reusesId), message, at),
-                        findings.request.matcher().contentOf(message, false),
-                        SearchFindings.otherRecordedIds(message));
-                  }
-                });
-            return true;
-          }
-        };
+    reusedIds = new ReusedIds();
     boolean isRead =
-        findings.attempt(part, Set.of(), () -> feedsNoQueue || reading.get()).orElse(false);
+        findings
+            .attempt(part, Set.of(), () -> feedsNoQueue || readIfBrowsable(matches, onlyIds))
+            .orElse(false);
     if (isRead) {
       findings.recordChecked(part);
     }
@@ -243,24 +207,54 @@ final class TopicSearch {
       boolean ranked = matches.stream().map(Match::fit).distinct().count() > 1;
       findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
     }
-    matches.stream().forEach(copy -> addToFindings(copy, reusedIds));
+    matches.stream().forEach(this::addToFindings);
     return isRead;
   }
 
-  /** Some brokers can be browsed only for a group, which may be one of another topic. */
-  private Optional<BacklogCursor> openCursor() {
-    Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
-    if (reader.isPresent()) {
-      return admin.browse(topic, reader.get());
+  /** Returns false if the broker has no cursor. Then each group's backlog was checked instead. */
+  private boolean readIfBrowsable(BestMatches matches, @Nullable Set<String> onlyIds) {
+    try (BacklogCursor cursor = findings.reader.browse(admin, topic, groups).orElse(null)) {
+      if (cursor == null && groups.isEmpty()) {
+        throw new IllegalStateException("this broker needs a group to read it: give --group");
+      }
+      if (cursor == null) {
+        return false;
+      }
+      cursor.rewind(key);
+      if (onlyIds == null) {
+        narrowToTime(cursor);
+      }
+      long newest = onlyIds == null ? findings.request.newest() : newestOutsideOfRange(0);
+      long retained = cursor.size();
+      if (retained > newest) {
+        cursor.skipToNewest(newest);
+      }
+      skippedCount = retained - cursor.size();
+      findings.reader.read(
+          topic,
+          cursor,
+          message -> {
+            if (onlyIds == null || onlyIds.contains(message.id())) {
+              offerIfMatching(matches, message, cursor);
+            }
+          });
+      return true;
     }
-    return admin
-        .browse(topic)
-        .or(() ->
-            findings
-                .control
-                .anyGroup()
-                .filter(other -> groups.isEmpty())
-                .flatMap(other -> admin.browse(topic, other)));
+  }
+
+  private void offerIfMatching(BestMatches matches, Received message, BacklogCursor cursor) {
+    // Only the verdicts of groups need it.
+    boolean reusesId = !unacknowledgedByGroup.isEmpty() && reusedIds.recordAndCheck(message);
+    Fit fit = findings.fit(message);
+    Instant at = fit == Fit.NONE ? null : cursor.storedAt(message).orElse(null);
+    if (fit != Fit.NONE && findings.isInRange(message, at)) {
+      matches.offer(
+          message.origin(),
+          fit,
+          new Sighting(placeOf(message, reusesId), message, at),
+          findings.request.matcher().contentOf(message, false),
+          SearchFindings.otherRecordedIds(message));
+    }
   }
 
   /**
@@ -275,31 +269,25 @@ final class TopicSearch {
     cursor.rewind(key);
     cursor.narrowToTime(time.since(), null);
     long rest = cursor.size() - inRange;
-    if (rest <= 0
-        || rest
-            > newestOutsideOfRange(inRange)) { // without a rest, the cursor has not undone its end
+    // Without a rest, the cursor has not undone its end.
+    if (rest <= 0 || rest > newestOutsideOfRange(inRange)) {
       cursor.narrowToTime(time.since(), time.until());
-      SkippedCheck part =
-          new SkippedCheck(
-              "messages of topic %s that were stored after the range of time".formatted(topic),
-              "their producers set the times, so a late one may belong to the range. To read them, "
-                  + findings.recordBound(SearchControl.Bound.REST));
-      findings.recordOptionalPart(part, "Not read: " + part);
+      findings.recordOptionalPart(
+          "messages of topic %s that were stored after the range of time".formatted(topic),
+          "their producers set the times, so a late one may belong to the range. To read them, "
+              + findings.recordBound(SearchControl.Bound.REST));
     }
   }
 
   /** A range of time limits the reading, even where the request does not. */
   private long newestOutsideOfRange(long inRange) {
     long newest = findings.request.newest();
-    return newest == Long.MAX_VALUE ? SearchRequest.DEFAULT_NEWEST : newest - inRange;
+    return newest == Long.MAX_VALUE && time.isBounded()
+        ? SearchRequest.DEFAULT_NEWEST
+        : newest - inRange;
   }
 
-  private void skipToNewest(BacklogCursor cursor, long newest) {
-    long retained = cursor.size();
-    if (retained > newest) {
-      cursor.skipToNewest(newest);
-    }
-    skippedCount = retained - cursor.size();
+  private void reportSkipped(long newest) {
     if (skippedCount > 0) {
       findings.recordUnchecked(
           String.format(Locale.ROOT, "up to %,d older messages of topic %s", skippedCount, topic),
@@ -319,30 +307,24 @@ final class TopicSearch {
   private Place.Topic placeOf(Received message, boolean reusesId) {
     Stamp stamp = message.stamp().orElse(null);
     String copyFor = stamp == null ? "" : ReplayGroups.ownerOf(stamp.source()).orElse("");
-    Set<String> skippedBy =
-        groups.stream()
-            .filter(group ->
-                message
-                    .headers()
-                    .containsKey(
-                        isCopyFor(group, copyFor)
-                            ? DeadLetterHeaders.REPLAY_NOT_FOR
-                            : DeadLetterHeaders.REPLAY_FOR))
-            .collect(Collectors.toUnmodifiableSet());
+    boolean isForOwner = !message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR);
+    boolean isForOthers = !message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR);
+    Set<String> skippedBy = new HashSet<>(groups);
+    skippedBy.removeIf(group -> isCopyFor(group, copyFor) ? isForOwner : isForOthers);
     return new Place.Topic(
         message.origin(),
         stamp,
         DeadLetterHeaderReader.replayCount(message),
         reusesId,
         copyFor,
-        skippedBy);
+        Set.copyOf(skippedBy));
   }
 
   private boolean isCopyFor(String group, String copyFor) {
     return !copyFor.isEmpty() && findings.spellings.areSame(copyFor, group);
   }
 
-  private void addToFindings(Match match, ReusedIds reusedIds) {
+  private void addToFindings(Match match) {
     Sighting stored = match.toSighting();
     Place.Topic read = (Place.Topic) stored.place();
     Place.Topic copy = reusedIds.isUsedInSeveralLanes(stored.id()) ? read.reusingId() : read;
@@ -366,25 +348,22 @@ final class TopicSearch {
    * @param sawAllReplays whether the topic was read to its end after the letters
    */
   private void decideFatesOfRemovedLetters(boolean sawAllReplays) {
-    Map<String, List<Sighting>> byId = findings.sightingsById();
-    findings.revise(one -> {
-      if (!(one.place() instanceof Place.DeadLetter letter)
-          || letter.state() != State.REPLAYED_OR_DISCARDED) {
+    findings.reviseLetters((one, letter) -> {
+      if (letter.state() != State.REPLAYED_OR_DISCARDED) {
         return one;
       }
-      List<Place.Topic> copies =
-          byId.getOrDefault(one.id(), List.of()).stream()
+      State fate = letter.state();
+      for (Place.Topic copy :
+          findings
+              .sightingsOf(one.id())
               .flatMap(same -> Stream.ofNullable(same.inTopic()))
-              .toList();
-      if (copies.stream()
-          .anyMatch(copy ->
-              isCopyFor(letter.group(), copy.copyFor())
-                  && copy.replays() == letter.replays() + 1)) {
-        return one.in(letter.in(State.REPLAYED));
+              .toList()) {
+        if (isCopyFor(letter.group(), copy.copyFor()) && copy.replays() == letter.replays() + 1) {
+          return one.in(letter.in(State.REPLAYED));
+        }
+        fate = sawAllReplays && copy.replays() == letter.replays() ? State.DISCARDED : fate;
       }
-      return sawAllReplays && copies.stream().anyMatch(copy -> copy.replays() == letter.replays())
-          ? one.in(letter.in(State.DISCARDED))
-          : one;
+      return one.in(letter.in(fate));
     });
   }
 }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -106,19 +107,25 @@ final class MovingMessageTest {
             SearchRequest.Criteria.asTyped(
                 "anna", TimeRange.parse(null, null, null, Instant.EPOCH)),
             OptionalInt.empty(),
-            false);
+            false,
+            null);
     MessageSearch search =
         new MessageSearch(
             new SearchRequest(matcher, false, true, 10, 10, Patience.limit()),
             control,
+            () -> orders.bowline,
             List.of(
                 new StoreConnector(
                     orders.store, Optional.empty(), Optional.empty(), Patience.connect())),
             String::valueOf,
-            orders.topic::equals);
+            List.of(orders.topic));
     assertEquals(List.of(), search.findTopicsWithMatches());
     afterTables.run();
-    SearchResult found = search.search(orders.topic, List.of(), null, () -> orders.bowline);
+    SearchResult found =
+        search.search(
+            orders.topic,
+            List.of(),
+            new SearchRequest.DeadLetterTopics(List.of(), Map.of(), SearchRequest.Choice.NONE));
     assertEquals(List.of(), found.unchecked());
     FoundMessage message = found.messages().getFirst();
     return message.sightings.stream()

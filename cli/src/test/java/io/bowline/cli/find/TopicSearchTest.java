@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -93,12 +94,17 @@ final class TopicSearchTest {
 
     SearchResult found =
         new MessageSearch(
-                request("anna", 10), control, List.of(store), String::valueOf, orders.topic::equals)
+                request("anna", 10),
+                control,
+                () -> orders.bowline,
+                List.of(store),
+                String::valueOf,
+                List.of())
             .search(
                 orders.topic,
                 List.of(),
-                new SearchRequest.DeadLetterTopics(List.of(), List.of()),
-                () -> orders.bowline);
+                new SearchRequest.DeadLetterTopics(
+                    List.of(), Map.of(), SearchRequest.Choice.NAMED));
 
     assertEquals(List.of("first", "second"), found.messages().stream().map(one -> one.id).toList());
     assertEquals(
@@ -133,7 +139,8 @@ final class TopicSearchTest {
             new SearchRequest.Criteria(
                 null, key, null, false, Set.of(), TimeRange.parse(null, null, null, Instant.EPOCH)),
             OptionalInt.empty(),
-            false),
+            false,
+            null),
         false,
         false,
         limit,
