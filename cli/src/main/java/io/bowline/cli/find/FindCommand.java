@@ -110,7 +110,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
 
   @Option(
       names = "--keys",
-      description = "Also finds --text in keys, and in ids if it has 8 characters.")
+      description = "Also finds --text in keys, and in ids if it has 8 characters or more.")
   private boolean inKeys;
 
   @Option(
@@ -255,12 +255,15 @@ public final class FindCommand extends Subcommand.BrokerCommand {
             connections.add(brokerOptions.connect());
             return connections.getFirst();
           };
-      List<String> named = namedDeadLetterTopics;
-      Choice choice = noDeadLetters || !named.isEmpty() ? Choice.NAMED : Choice.NONE;
+      Choice choice =
+          noDeadLetters || !namedDeadLetterTopics.isEmpty() ? Choice.NAMED : Choice.NONE;
       SearchControl control = new TerminalControl(progress, stop, readTimeout);
       return new MessageSearch(
               request, control, broker, stores, i -> "store " + (i + 1), List.of(topic))
-          .search(topic, groups, new SearchRequest.DeadLetterTopics(named, Map.of(), choice));
+          .search(
+              topic,
+              groups,
+              new SearchRequest.DeadLetterTopics(namedDeadLetterTopics, Map.of(), choice));
     } finally {
       connections.forEach(Bowline::close);
     }

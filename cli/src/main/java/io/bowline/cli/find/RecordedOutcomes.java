@@ -157,7 +157,7 @@ final class RecordedOutcomes {
         state = State.REPLAYED;
       }
     }
-    return record.in(letter.in(state));
+    return letter.state() == State.DISCARDED ? record : record.in(letter.in(state));
   }
 
   private void judge(Bowline bowline, Reader reader) {

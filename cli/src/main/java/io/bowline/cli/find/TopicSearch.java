@@ -213,7 +213,8 @@ final class TopicSearch {
 
   /** Returns false if the broker has no cursor. Then each group's backlog was checked instead. */
   private boolean readIfBrowsable(BestMatches matches, @Nullable Set<String> onlyIds) {
-    try (BacklogCursor cursor = findings.reader.browse(admin, topic, groups).orElse(null)) {
+    Set<String> readers = unacknowledgedByGroup.isEmpty() ? groups : unacknowledgedByGroup.keySet();
+    try (BacklogCursor cursor = findings.reader.browse(admin, topic, readers).orElse(null)) {
       if (cursor == null && groups.isEmpty()) {
         throw new IllegalStateException("this broker needs a group to read it: give --group");
       }

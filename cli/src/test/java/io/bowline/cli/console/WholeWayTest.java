@@ -19,6 +19,9 @@ import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
@@ -230,6 +233,39 @@ final class WholeWayTest {
   }
 
   @Test
+  void theDatabaseFindsAPieceOfAKeyInALargeTable() {
+    orders.send("kunde-88", "bad");
+    applyInBilling();
+    orders.send("kunde-89", "late");
+    orders.moveToRetryStore(orders.billing);
+
+    List<String> ids = new ArrayList<>();
+    for (MessagePlace table : List.of(MessagePlace.LETTER, MessagePlace.RETRYING)) {
+      JdbcMessageSearch.findExactlyIfLarge(
+          orders.database, table, 0, "kunde-8", _ -> true, row -> ids.add(row.found().id()));
+    }
+    assertEquals(List.of("bad", "late"), ids);
+  }
+
+  @Test
+  void anInboxWithAnotherNameAnswersForItsGroup() {
+    orders.send("anna", "a");
+    try (JdbcInbox inbox = JdbcInbox.in(orders.database, "invoices").open()) {
+      ReliableConsumer member =
+          orders
+              .bowline
+              .consumer(orders.topic, orders.billing)
+              .gapStore(gaps)
+              .start(inbox.handler((_, _) -> {}));
+      Patience.until("the group is recorded", () -> hasRecordedInbox(orders.billing));
+      acknowledge(member, orders.billing);
+    }
+    broker.lose(orders.topic, _ -> true);
+
+    assertEquals(List.of("billing APPLIED"), groups(orders.find("--id=a", "--json")));
+  }
+
+  @Test
   void findDoesNotSayThatItLeavesOutKeptCopies() throws Exception {
     sendByOutbox("a");
     String out = orders.find("--id=a").out();
@@ -244,6 +280,11 @@ final class WholeWayTest {
 
     assertEquals(List.of("sent", "at the broker", "applied"), way(console.search("order a")));
     assertFalse(orders.find("--id=a").out().contains("possibly skipped"));
+  }
+
+  private boolean hasRecordedInbox(String group) {
+    var receiver = JdbcRepair.openReceiver(orders.database, orders.topic, group);
+    return receiver.effects().hasInbox(orders.topic, group);
   }
 
   private List<String> groups(Result found) {
@@ -302,7 +343,7 @@ final class WholeWayTest {
 
   private void applyWithInbox(String group, String rejectedText) {
     try (JdbcInbox inbox = JdbcInbox.in(orders.database, group).open()) {
-      acknowledge(
+      ReliableConsumer member =
           orders
               .bowline
               .consumer(orders.topic, group)
@@ -313,8 +354,9 @@ final class WholeWayTest {
                     if (order.text().contains(rejectedText)) {
                       throw new Unprocessable("no such user");
                     }
-                  })),
-          group);
+                  }));
+      Patience.until("the group is recorded", () -> hasRecordedInbox(group));
+      acknowledge(member, group);
     }
   }
 

@@ -5,6 +5,7 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.Names;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.dedupe.DedupeRows;
+import io.bowline.jdbc.engine.inbox.InboxGroupRows;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
@@ -34,9 +35,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds messages of a topic in the tables of a database, by id or by key. It only reads, and
- * returns no bodies. Meant for operators: a search of an outbox, and of a retry store by id, reads
- * the whole table. Thread-safe.
+ * Finds messages of a topic in the tables of a database, by id, key or text. It only reads. Meant
+ * for operators: a search of an outbox, and of a retry store by id, reads the whole table.
+ * Thread-safe.
  *
  * <p>Each search returns empty if the database does not have its table. It throws a {@link
  * io.bowline.jdbc.JdbcStoreException} if the database fails or a statement takes more than 5 s, and
@@ -67,42 +68,6 @@ public final class JdbcMessageSearch {
    */
   public static JdbcMessageSearch in(DataSource database, String topic) {
     return new JdbcMessageSearch(Objects.requireNonNull(database), Names.required("topic", topic));
-  }
-
-  /**
-   * The first scheduled messages, of all outboxes, with this id and this key.
-   *
-   * @param id null for any
-   * @param key null for any
-   * @throws IllegalArgumentException if both are null
-   */
-  public Optional<List<Found>> scheduled(
-      @Nullable String id, @Nullable String key, int maxResults) {
-    return find(MessagePlace.SCHEDULED, id, key, maxResults);
-  }
-
-  /** The first messages that wait in any outbox; parameters as for {@link #scheduled}. */
-  public Optional<List<Found>> outbox(@Nullable String id, @Nullable String key, int maxResults) {
-    return find(MessagePlace.OUTBOX, id, key, maxResults);
-  }
-
-  /** The first messages of any group in the retry store; parameters as for {@link #scheduled}. */
-  public Optional<List<Found>> retries(@Nullable String id, @Nullable String key, int maxResults) {
-    return find(MessagePlace.RETRYING, id, key, maxResults);
-  }
-
-  private Optional<List<Found>> find(
-      MessagePlace table, @Nullable String id, @Nullable String key, int maxResults) {
-    if (id == null && key == null) {
-      throw new IllegalArgumentException("A search needs a message id or a key");
-    }
-    Query query = new Query(id == null ? List.of() : List.of(id), key, null, maxResults);
-    return searchTableIfExists(
-        requiredTable(table),
-        transaction ->
-            findRows(transaction, table, query, false, maxResults).stream()
-                .map(SearchedRow::found)
-                .toList());
   }
 
   /**
@@ -146,12 +111,11 @@ public final class JdbcMessageSearch {
   }
 
   private List<SearchedRow> findRows(
-      Transaction transaction, MessagePlace table, Query query, boolean newestRetries, int maxRows)
-      throws SQLException {
+      Transaction transaction, MessagePlace table, Query query, int maxRows) throws SQLException {
     return switch (table) {
       case RETRYING ->
           new RetryMessageSearch(transaction)
-              .find(topic, query.ids, query.key, query.text, newestRetries, maxRows);
+              .find(topic, query.ids, query.key, query.text, maxRows);
       case LETTER -> new RecordedLetterSearch(transaction).find(topic, query, maxRows);
       default ->
           new OutboxSearch(transaction, table)
@@ -164,7 +128,7 @@ public final class JdbcMessageSearch {
       throws SQLException {
     BodySearchText text = query.text == null ? null : new BodySearchText(query.text);
     int maxRows = query.maxResults + (text == null ? 0 : MAX_FALSE_MATCHES);
-    List<SearchedRow> rows = findRows(transaction, table, query, true, maxRows);
+    List<SearchedRow> rows = findRows(transaction, table, query, maxRows);
     List<T> matches = new ArrayList<>();
     for (SearchedRow row : rows) {
       Match match = readMatch(row);
@@ -341,9 +305,13 @@ public final class JdbcMessageSearch {
         transaction -> {
           List<Found> found = new ArrayList<>();
           for (String group : groups) {
+            String name =
+                table.equals(InboxRows.TABLE)
+                    ? InboxGroupRows.findInboxName(transaction, topic, group).orElse(group)
+                    : group;
             for (String id : ids) {
               processedTimeLookup
-                  .findProcessedAt(transaction, new DedupeKey(topic, group, id))
+                  .findProcessedAt(transaction, new DedupeKey(topic, name, id))
                   .ifPresent(at ->
                       found.add(
                           new Found(MessagePlace.APPLIED, group, id, Optional.empty(), at, "")));

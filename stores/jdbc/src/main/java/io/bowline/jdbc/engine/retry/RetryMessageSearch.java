@@ -54,19 +54,14 @@ public final class RetryMessageSearch {
   }
 
   /**
-   * Finds messages of a topic in all its groups.
+   * Finds the newest messages of a topic in all its groups.
    *
    * @param ids empty for any
    * @param key null for any
    * @param text a piece of the body; null for any
    */
   public List<SearchedRow> find(
-      String topic,
-      List<String> ids,
-      @Nullable String key,
-      @Nullable String text,
-      boolean newestFirst,
-      int maxRows)
+      String topic, List<String> ids, @Nullable String key, @Nullable String text, int maxRows)
       throws SQLException {
     String condition = "l.topic_key = ?";
     List<Object> values = new ArrayList<>();
@@ -86,7 +81,7 @@ public final class RetryMessageSearch {
       values.addAll(List.of(text.getBytes(UTF_8), text.getBytes(UTF_8)));
     }
     values.add(maxRows);
-    String order = newestFirst ? "m.stored_at desc, m.row_id desc" : "m.stored_at, m.row_id";
+    String order = "m.stored_at desc, m.row_id desc";
     return transaction.queryWithLimit(
         SELECT_MESSAGES.formatted("null", condition, order), this::readRow, values.toArray());
   }
