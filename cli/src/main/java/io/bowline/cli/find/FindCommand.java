@@ -7,7 +7,6 @@ import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.find.SearchRequest.Choice;
 import io.bowline.cli.find.SearchRequest.Leniency;
-import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.CredentialsOption;

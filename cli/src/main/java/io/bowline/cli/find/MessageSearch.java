@@ -2,11 +2,11 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.repair.Store;
 import io.bowline.cli.find.DatabaseSearch.Table;
 import io.bowline.cli.find.SearchRequest.Choice;
 import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.find.SearchRequest.DeadLetterTopics;
+import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.transport.BrokerAdmin;

@@ -2,9 +2,8 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.repair.Store;
 import io.bowline.cli.find.Place.State;
-import io.bowline.cli.repair.GroupCopies;
+import io.bowline.cli.repair.Store;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.store.UnreadableTable;
@@ -13,6 +12,7 @@ import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.message.Stamp;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisDedupeStore;
+import io.bowline.repair.engine.GroupRepair;
 import io.bowline.repair.engine.JudgedMessage;
 import io.bowline.repair.engine.KeptNumbers.SentNumber;
 import io.bowline.repair.engine.MessageVerdict;
@@ -200,11 +200,8 @@ final class RecordedOutcomes {
 
   private Reconciliation open(Bowline bowline, Receiver receiver, List<Sender> senders) {
     Progress limits = (_, _, _) -> findings.reader.failIfCancelledOrLate();
-    return Reconciliation.begin(
-        GroupCopies.connectionOf(bowline),
-        receiver,
-        senders,
-        new Reconciliation.Options(false, false, limits, null));
+    return new GroupRepair(bowline::producer, receiver, senders)
+        .beginJudging(new Reconciliation.Options(false, false, limits, null));
   }
 
   private List<Sender> findSenders(String topic) {
