@@ -112,11 +112,16 @@ final class CommandLineHeapIT {
     assertEquals(1, replayed("correct", "order-399", "-"));
     assertEquals(1, letters("discard", "--id=order-398").get("discarded").asInt());
     assertEquals(398, replayed("replay", "--all", "--dry-run"));
+    assertEquals(100, countPlacesOfHotKey(), "as dead letters");
     assertEquals(398, replayed("replay", "--all"));
-    JsonNode found =
-        fine(
-            "find", address, topic, "--dead-letters=" + dead, "--key=hot", "--all-lanes", "--json");
-    assertEquals(200, found.get("places").size());
+    assertEquals(100, countPlacesOfHotKey(), "in their topic, since the replay has deleted those");
+  }
+
+  private int countPlacesOfHotKey() {
+    return fine(
+            "find", address, topic, "--dead-letters=" + dead, "--key=hot", "--all-lanes", "--json")
+        .get("places")
+        .size();
   }
 
   @Test
