@@ -25,6 +25,7 @@ import io.bowline.cli.outbox.OutboxRetryCommand;
 import io.bowline.cli.outbox.OutboxShowCommand;
 import io.bowline.cli.outbox.ScheduledChangeCommand;
 import io.bowline.cli.outbox.ScheduledListCommand;
+import io.bowline.cli.pause.GroupPauseCommand;
 import io.bowline.cli.prove.ProveCommand;
 import io.bowline.cli.reconcile.ReconcileCommand;
 import io.bowline.cli.retries.RetriesEditCommand;
@@ -162,6 +163,8 @@ public final class Main implements Runnable {
     commands.put("ensure", () -> new EnsureCommand(terminal));
     commands.put("grow", () -> new GrowCommand(terminal));
     commands.put("move", () -> new MoveCommand(terminal));
+    commands.put("pause", () -> new GroupPauseCommand.PauseCommand(terminal));
+    commands.put("resume", () -> new GroupPauseCommand.ResumeCommand(terminal));
     commands.put("topics", () -> new TopicsCommand(terminal));
     commands.put("backlog", () -> new BacklogCommand(terminal));
     commands.put("find", () -> new FindCommand(terminal));

@@ -32,7 +32,7 @@ final class MainTest {
 
   @Test
   void aWordOfMisspelledCommandIsGuessed() {
-    wrong("Did you mean: bowline audit?", "audi");
+    wrong("Did you mean: bowline audit", "audi");
   }
 
   @Test

@@ -39,10 +39,13 @@ public interface ReliableConsumer extends AutoCloseable {
    */
   void pause(String why);
 
-  /** Ends a pause; without one it does nothing. */
+  /** Ends the pause of {@link #pause()}, if there is one, but not that of {@code bowline pause}. */
   void resume();
 
-  /** Whether this consumer is paused. */
+  /**
+   * Whether {@link #pause()} has paused this consumer. A pause of its group shows in {@link
+   * #health}.
+   */
   boolean isPaused();
 
   /** The current {@linkplain ConsumerBuilder#concurrency concurrency}. */

@@ -23,8 +23,8 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
       paramLabel = "STORE",
       description = {
         "The store: jdbc:postgresql://…, jdbc:mariadb://…, jdbc:mysql://… or jdbc:h2:…",
-        "For outboxes and gaps also: mongodb://…/DATABASE.",
-        "Only for gaps: redis://…"
+        "For outboxes, gaps and pauses also: mongodb://…/DATABASE.",
+        "Only for gaps and pauses: redis://…"
       })
   private String address = "";
 

@@ -20,6 +20,7 @@ final class ConsoleRouter implements AutoCloseable {
           Map.entry("/keys", "Keys"),
           Map.entry("/outbox", "Outbox"),
           Map.entry("/gaps", "Gaps"),
+          Map.entry("/pauses", "Pauses"),
           Map.entry("/sources", "Sources"),
           Map.entry("/audit", "Audit"));
 
@@ -100,6 +101,11 @@ final class ConsoleRouter implements AutoCloseable {
     searchStepsByPath.put("/search/message", search::repeatForMessage);
     searchStepsByPath.put("/search/cancel", search::cancel);
 
+    GroupPausePage pauses = new GroupPausePage(stores);
+    pagesByPath.put("/pauses", pauses::view);
+    changeActionsByPath.put("/pauses/pause", pauses::pauseRequest);
+    changeActionsByPath.put("/pauses/resume", pauses::resumeRequest);
+
     AuditPage audit = new AuditPage(broker, monitor);
     pagesByPath.put("/audit", audit::view);
     pagesByPath.put(
@@ -111,6 +117,7 @@ final class ConsoleRouter implements AutoCloseable {
                     keys::overviewTile,
                     outboxes::overviewTile,
                     gaps::overviewTile,
+                    pauses::overviewTile,
                     audit::overviewTile))
             ::view);
     pagesByPath.put("/change", page -> requireChangesAllowed().view(page));

@@ -66,6 +66,7 @@ import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.engine.LetterSources;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
+import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.NewGroupHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
@@ -73,6 +74,7 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.Growable;
 import io.bowline.transport.engine.Connected;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -88,9 +90,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates the parts of a consumer and connects them. */
 public final class ConsumerAssembler {
+  private static final Logger log = LoggerFactory.getLogger(ConsumerAssembler.class);
 
   /**
    * Without a limit of its own, a consumer holds at most the heap's size divided by this number.
@@ -170,7 +175,7 @@ public final class ConsumerAssembler {
             disposition.failureClasses(),
             disposition.deadLetterTopic() != null,
             outages);
-    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold();
+    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(gate);
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);
     }
@@ -189,6 +194,11 @@ public final class ConsumerAssembler {
         "How far the purges of its stores are behind",
         compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
+    meters.registerGroupWideGauge(
+        "bowline.consumer.paused",
+        "seconds",
+        "How long the whole group has been paused",
+        gate::groupPauseSeconds);
     meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
@@ -283,7 +293,7 @@ public final class ConsumerAssembler {
         outOfTurnResender);
   }
 
-  private ConsumerBrokerChangeHold createBrokerChangeHold() {
+  private ConsumerBrokerChangeHold createBrokerChangeHold(CallAdmissionGate gate) {
     RetryStoreSettings retrySettings = settings.diversion().retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     Optional<PlacementStore> lanePlacements =
@@ -301,7 +311,23 @@ public final class ConsumerAssembler {
         lanePlacements,
         settings.invocation().handlerStores().placements(),
         deadLetterAndParkingTopics,
-        newGroupHold);
+        newGroupHold,
+        pause -> applyGroupPause(gate, pause));
+  }
+
+  private void applyGroupPause(CallAdmissionGate gate, Optional<GroupPause> pause) {
+    if (pause.isEmpty()) {
+      gate.setGroupPause(null);
+      log.info("{} is no longer paused with its group", describeConsumer());
+      return;
+    }
+    SteadyClock clock = broker.machine().clock();
+    Duration age = Duration.between(pause.get().since(), clock.instant());
+    String reason = pause.get().describe() + ". To end that, run bowline resume";
+    gate.setGroupPause(
+        new CallAdmissionGate.BlockReason(
+            reason, clock.nanos() - (age.isNegative() ? 0 : SteadyClock.nanos(age))));
+    log.info("{} is paused: {}", describeConsumer(), reason);
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * Decides whether a consumer may be a member of its group. It may not while it is cut off from a
- * store, or while its topic is on another broker. Confined to the polling thread, except {@link
- * #healthReasons}.
+ * store, while its topic is on another broker, or while the group is paused. Confined to the
+ * polling thread, except {@link #healthReasons}.
  */
 record GroupMembershipGuard(
     StoreOutageDetector storeOutageDetector, ConsumerBrokerChangeHold brokerChangeHold) {

@@ -32,6 +32,7 @@ import io.bowline.gap.engine.CommitsLost;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.RetryStoreAwareConsumer;
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -93,6 +94,9 @@ public final class ReceiveEngine
 
   /** Whether the consumer has ever joined its group. Confined to the polling thread. */
   private boolean hasJoined;
+
+  /** Whether {@link #secureMessagesDuringPause} has run. Confined to the polling thread. */
+  private boolean hasSecuredMessages;
 
   /** When the current subscription began. Confined to the polling thread. */
   private long joinedAtNanos;
@@ -181,6 +185,7 @@ public final class ReceiveEngine
       PollLoop loop = membership.mustStayOutAtStart() ? null : joinGroup();
       if (loop == null) {
         setStoredRetriesSuspended(true);
+        secureMessagesDuringPause();
       }
       parts
           .threads()
@@ -201,6 +206,8 @@ public final class ReceiveEngine
 
   private void checkStoresAndHealth() {
     parts.storeOutageDetector().startDueProbes();
+    // Without its broker, the polling thread waits for long, but stored retries must obey a pause.
+    membership.brokerChangeHold().startCheckIfDue();
     parts.healthMonitor().checkAndLogHealth();
   }
 
@@ -212,14 +219,7 @@ public final class ReceiveEngine
         .beforeJoining(membership.brokerChangeHold().groupReadsSeveralBrokers());
     if (!hasJoined) {
       deadLetterAndParkingSenders.forEach(this::prepareDeadLetterOrParkingTopic);
-      GroupStartPosition start = settings.arrival().groupStart();
-      if (start != null) {
-        start.storeInitialPositions(
-            transport,
-            settings.subscription(),
-            settings.arrival().gaps().store(),
-            parts.machine().clock().instant());
-      }
+      storeStartPosition();
     }
     PollLoop loop = new PollLoop(transport, settings, parts, gaps);
     hasJoined = true;
@@ -227,14 +227,40 @@ public final class ReceiveEngine
     return loop;
   }
 
+  private void storeStartPosition() {
+    GroupStartPosition start = settings.arrival().groupStart();
+    if (start != null && !hasSecuredMessages) {
+      start.storeInitialPositions(
+          transport,
+          settings.subscription(),
+          settings.arrival().gaps().store(),
+          parts.machine().clock().instant());
+    }
+  }
+
   /**
-   * Waits while a store is cut off or the topic is on another broker; false if the consumer is
-   * closed meanwhile.
+   * Gives a consumer that starts during its group's pause a position and queues. A release may add
+   * a topic to the group, whose messages would otherwise pass it by until the pause ends.
+   */
+  private void secureMessagesDuringPause() {
+    if (!hasJoined && !hasSecuredMessages && membership.brokerChangeHold().isOnlyPaused()) {
+      storeStartPosition();
+      transport
+          .capability(GroupStarting.class)
+          .ifPresent(groups -> groups.keepMessagesFor(settings.subscription()));
+      hasSecuredMessages = true;
+    }
+  }
+
+  /**
+   * Waits while a store is cut off, the topic is on another broker or the group is paused; false if
+   * the consumer is closed meanwhile.
    */
   private boolean awaitPermissionToJoin() {
     while (membership.mustStayOut()) {
       setStoredRetriesSuspended(true);
       parts.healthMonitor().onStayingOutOfGroup();
+      secureMessagesDuringPause();
       if (awaitCloseRequest(STANDBY_CHECK_INTERVAL)) {
         return false;
       }
@@ -456,7 +482,7 @@ public final class ReceiveEngine
 
   @Override
   public boolean isPaused() {
-    return parts.gate().isPaused();
+    return parts.gate().hasOwnPause();
   }
 
   @Override

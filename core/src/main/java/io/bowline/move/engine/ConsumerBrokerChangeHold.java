@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +21,12 @@ import org.slf4j.event.Level;
 
 /**
  * Decides whether a consumer may be a member of its group. It may not while its topic is on another
- * broker, or while a {@link NewGroupHold} keeps it out. During a move it leaves once it has nothing
- * to do, because RabbitMQ counts all messages of a group only while that has no member.
+ * broker, while an operator has paused the group, or while a {@link NewGroupHold} keeps it out.
+ * During a move it leaves once it has nothing to do, because RabbitMQ counts all messages of a
+ * group only while that has no member.
  *
  * <p>After the start, the store is asked on a thread of its own. If it fails, the last answer stays
- * valid. Confined to the polling thread, except {@link #reason} and {@link #isOnHold}.
+ * valid. The polling thread asks for the decision; any thread may read the state or start a check.
  */
 public final class ConsumerBrokerChangeHold {
   private static final Logger log = LoggerFactory.getLogger(ConsumerBrokerChangeHold.class);
@@ -63,9 +66,14 @@ public final class ConsumerBrokerChangeHold {
   private final boolean hasRetryOrGapStore;
   private final NewGroupHold newGroupHold;
   private volatile Optional<String> loggedReason = Optional.empty();
-  private volatile boolean checkRunning;
+  private final Consumer<Optional<GroupPause>> pauseListener;
+  private final AtomicBoolean checkRunning = new AtomicBoolean();
+
+  /** The pause of which the listener knows. */
+  private volatile Optional<GroupPause> pause = Optional.empty();
+
   private volatile boolean groupReadsSeveralBrokers;
-  private boolean sawClusterChange;
+  private volatile boolean sawClusterChange;
   private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
   private volatile long nextCheckNanos;
   private volatile HoldDecision lastHoldDecision = NOT_HELD;
@@ -78,6 +86,8 @@ public final class ConsumerBrokerChangeHold {
    * @param laneStorePlacements the placements of a retry store or a named gap store, which can
    *     serve only one broker
    * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
+   * @param pauseListener is called when the group's pause begins or ends, before the consumer
+   *     leaves or joins
    */
   public ConsumerBrokerChangeHold(
       Connected broker,
@@ -85,7 +95,9 @@ public final class ConsumerBrokerChangeHold {
       Optional<PlacementStore> laneStorePlacements,
       Optional<PlacementStore> inboxPlacements,
       Set<String> deadLetterAndShedTopics,
-      NewGroupHold newGroupHold) {
+      NewGroupHold newGroupHold,
+      Consumer<Optional<GroupPause>> pauseListener) {
+    this.pauseListener = pauseListener;
     this.newGroupHold = newGroupHold;
     TopicBrokerPlacement.GroupOrOutbox owner =
         TopicBrokerPlacement.GroupOrOutbox.group(spec.group(), spec.topic());
@@ -116,6 +128,7 @@ public final class ConsumerBrokerChangeHold {
       if (sharedReader == null) {
         sharedReader = placementCheck.registerForSharedReads();
       }
+      checkRunning.set(true);
       refreshHoldDecision(placementCheck);
     }
     return mustStayOutOfGroup(true);
@@ -127,13 +140,32 @@ public final class ConsumerBrokerChangeHold {
    * @param idle whether it has no message in memory
    */
   public boolean mustStayOutOfGroup(boolean idle) {
-    TopicBrokerPlacementCheck by = placementCheck;
-    if (by != null && !checkRunning && isCheckDue(by)) {
-      checkRunning = true;
-      broker.machine().start(() -> refreshHoldDecision(by), "bowline-placement-" + spec.group());
-    }
+    startCheckIfDue();
     MembershipAction action = lastHoldDecision.action;
-    return action == MembershipAction.LEAVE || (idle && action == MembershipAction.LEAVE_WHEN_IDLE);
+    return pause.isPresent()
+        || action == MembershipAction.LEAVE
+        || (idle && action == MembershipAction.LEAVE_WHEN_IDLE);
+  }
+
+  /** Asks the store in the background, if its last answer is too old. */
+  public void startCheckIfDue() {
+    TopicBrokerPlacementCheck by = placementCheck;
+    if (by != null
+        && !checkRunning.get()
+        && isCheckDue(by)
+        && checkRunning.compareAndSet(false, true)) {
+      try {
+        broker.machine().start(() -> refreshHoldDecision(by), "bowline-placement-" + spec.group());
+      } catch (RuntimeException | Error noThread) {
+        checkRunning.set(false);
+        throw noThread;
+      }
+    }
+  }
+
+  /** Whether only the pause of its group keeps the consumer out. */
+  public boolean isOnlyPaused() {
+    return pause.isPresent() && lastHoldDecision.action == MembershipAction.WORK;
   }
 
   private boolean isCheckDue(TopicBrokerPlacementCheck check) {
@@ -205,24 +237,39 @@ public final class ConsumerBrokerChangeHold {
             .ifPresent(why -> log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), why));
         loggedReason = next.reason;
       }
+      followPause(check);
       lastHoldDecision = next;
+      check.confirmPause(spec.topic());
       usual = next.reason.isEmpty();
     } catch (RuntimeException failure) {
+      followPause(check); // the store may have answered, and only the broker not
       onCheckFailed(check, failure);
     } finally {
       nextCheckNanos =
           clock.nanos()
               + confirmedForNanos.orElse(TopicBrokerPlacementCheck.readIntervalNanos(usual));
-      checkRunning = false;
+      checkRunning.set(false);
     }
+  }
+
+  private void followPause(TopicBrokerPlacementCheck check) {
+    Optional<GroupPause> found = check.pause();
+    boolean unchanged =
+        found.map(next -> pause.filter(next::isSameOrderAs).isPresent()).orElse(pause.isEmpty());
+    if (!unchanged) {
+      pauseListener.accept(found);
+    }
+    pause = found;
   }
 
   private OptionalLong confirmUsualPlacement(TopicBrokerPlacementCheck check) {
     SharedPlacementReader reader = sharedReader;
     TopicBrokerPlacement known = usualPlacement;
-    return reader == null || known == null || check.clusterHasChanged()
+    boolean owesConfirmation =
+        pause.filter(one -> !one.confirmedTopics().contains(spec.topic())).isPresent();
+    return reader == null || known == null || owesConfirmation || check.clusterHasChanged()
         ? OptionalLong.empty()
-        : reader.confirm(known);
+        : reader.confirm(known, pause);
   }
 
   /**

@@ -7,9 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps placements, the records of which broker has each topic, in one database or Redis. Each
- * method throws if the store fails; an {@link io.bowline.engine.store.UnreadableTable} means that a
- * retry is useless. Thread-safe.
+ * Keeps placements, the records of which broker has each topic, and the pauses of groups, in one
+ * database or Redis. Each method throws if the store fails; an {@link
+ * io.bowline.engine.store.UnreadableTable} means that a retry is useless. Thread-safe.
  */
 public interface PlacementStore {
   /** A store that also keeps the records of which broker has each topic. */
@@ -47,9 +47,31 @@ public interface PlacementStore {
 
   List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner);
 
-  /** Reads the placements of several owners, in one request if the store can. */
-  default List<TopicBrokerPlacement> readEach(List<TopicBrokerPlacement.GroupOrOutbox> owners) {
-    return owners.stream().flatMap(owner -> read(owner).stream()).toList();
+  /** What a store has about some groups. */
+  record GroupRecords(List<TopicBrokerPlacement> placements, List<GroupPause> pauses) {
+    public Optional<GroupPause> pauseOf(String group) {
+      return pauses.stream().filter(one -> one.group().equals(group)).findAny();
+    }
+  }
+
+  /** Reads the placements and pauses of several groups, in one request if the store can. */
+  default GroupRecords readGroups(List<TopicBrokerPlacement.GroupOrOutbox> groups) {
+    return new GroupRecords(
+        groups.stream().flatMap(group -> read(group).stream()).toList(), List.of());
+  }
+
+  /** Reads the pauses of all groups. Meant for tools, since it may scan a table. */
+  default List<GroupPause> readAllPauses() {
+    return List.of();
+  }
+
+  /**
+   * Stores, changes or deletes the pause of a group, unless it has another than the expected one by
+   * now. Null stands for no pause.
+   */
+  default boolean compareAndSetPause(
+      String group, @Nullable GroupPause expected, @Nullable GroupPause next) {
+    throw new UnsupportedOperationException("This store keeps no pauses");
   }
 
   /**

@@ -3,20 +3,21 @@ package io.bowline.move.engine;
 
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.move.engine.PlacementStore.GroupRecords;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the placements of all consumers in this process that have the same store in one request.
- * Its answer only confirms what a consumer knows already. If that has changed, or the request has
- * failed, the consumer reads by itself. Thread-safe.
+ * Reads the placements and pauses of all consumers in this process that have the same store in one
+ * request. Its answer only confirms what a consumer knows already. If that has changed, or the
+ * request has failed, the consumer reads by itself. Thread-safe.
  */
 final class SharedPlacementReader {
   private static final Logger log = LoggerFactory.getLogger(SharedPlacementReader.class);
@@ -24,7 +25,9 @@ final class SharedPlacementReader {
   /** The readers that have a consumer. Guarded by the class. */
   private static final List<SharedPlacementReader> IN_USE = new ArrayList<>();
 
-  private record Answer(Set<TopicBrokerPlacement> placements, long validUntilNanos) {}
+  private static final GroupRecords NOTHING = new GroupRecords(List.of(), List.of());
+
+  private record Answer(GroupRecords records, long validUntilNanos) {}
 
   private final Machine machine;
   private final SteadyClock clock;
@@ -40,7 +43,7 @@ final class SharedPlacementReader {
     this.machine = machine;
     this.clock = machine.clock();
     this.store = store;
-    this.lastAnswer = new Answer(Set.of(), clock.nanos());
+    this.lastAnswer = new Answer(NOTHING, clock.nanos());
   }
 
   /** Adds a consumer of this group to the reader of its store, until {@link #unregister}. */
@@ -72,18 +75,19 @@ final class SharedPlacementReader {
   }
 
   /**
-   * Checks that a placement is unchanged, and asks the store if its last answer is too old.
+   * Checks that a placement and its group's pause are unchanged, and asks the store if its last
+   * answer is too old.
    *
    * @return the nanoseconds until the next check, which are 0 while another thread asks; empty if
-   *     the placement is not confirmed
+   *     they are not confirmed
    */
-  OptionalLong confirm(TopicBrokerPlacement known) {
+  OptionalLong confirm(TopicBrokerPlacement known, Optional<GroupPause> knownPause) {
     if (clock.nanos() - lastAnswer.validUntilNanos >= 0) {
       if (!reading.compareAndSet(false, true)) {
         return OptionalLong.of(0);
       }
       try {
-        Set<TopicBrokerPlacement> found = read();
+        GroupRecords found = read();
         lastAnswer =
             new Answer(found, clock.nanos() + TopicBrokerPlacementCheck.readIntervalNanos(true));
       } finally {
@@ -91,17 +95,18 @@ final class SharedPlacementReader {
       }
     }
     Answer answer = lastAnswer;
-    return answer.placements.contains(known)
+    return answer.records.placements().contains(known)
+            && answer.records.pauseOf(known.owner().name()).equals(knownPause)
         ? OptionalLong.of(answer.validUntilNanos - clock.nanos())
         : OptionalLong.empty();
   }
 
-  private Set<TopicBrokerPlacement> read() {
+  private GroupRecords read() {
     try {
-      return Set.copyOf(store.readEach(groups.stream().distinct().toList()));
+      return store.readGroups(groups.stream().distinct().toList());
     } catch (RuntimeException failure) {
       log.debug("The brokers of {} could not be read together", groups, failure);
-      return Set.of();
+      return NOTHING;
     }
   }
 }

@@ -52,6 +52,7 @@ final class TopicBrokerPlacementCheck {
   private volatile @Nullable ClusterChangeDetector clusterChangeDetector;
   private volatile boolean disabled;
   private volatile boolean hasStoreAnswered;
+  private volatile Optional<GroupPause> pause = Optional.empty();
 
   /**
    * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
@@ -93,7 +94,7 @@ final class TopicBrokerPlacementCheck {
    */
   List<TopicBrokerPlacement> readAndTakeOverPlacements() {
     try {
-      List<TopicBrokerPlacement> found = disabled ? List.of() : store.read(owner);
+      List<TopicBrokerPlacement> found = disabled ? List.of() : readPlacementsAndPause();
       hasStoreAnswered = true;
       BrokerIdentity here = connectedIdentity;
       List<TopicBrokerPlacement> now =
@@ -106,6 +107,33 @@ final class TopicBrokerPlacementCheck {
       disableAndWarn(unreadable);
       return List.of();
     }
+  }
+
+  private List<TopicBrokerPlacement> readPlacementsAndPause() {
+    if (owner.isOutbox()) {
+      return store.read(owner);
+    }
+    PlacementStore.GroupRecords found = store.readGroups(List.of(owner));
+    pause = found.pauseOf(owner.name());
+    return found.placements();
+  }
+
+  /** The group's pause, by the store's last answer. */
+  Optional<GroupPause> pause() {
+    return pause;
+  }
+
+  /** Records in the pause that a consumer of this topic obeys it, unless that is known. */
+  void confirmPause(String topic) {
+    pause
+        .filter(found -> !found.confirmedTopics().contains(topic))
+        .ifPresent(found -> {
+          if (!store.compareAndSetPause(owner.name(), found, found.confirmedFor(topic))) {
+            // The consumer of another topic was quicker, or the pause has ended.
+            var _ = readPlacementsAndPause();
+            confirmPause(topic);
+          }
+        });
   }
 
   /**
@@ -206,13 +234,17 @@ final class TopicBrokerPlacementCheck {
   }
 
   private void disableAndWarn(UnreadableTable cause) {
+    if (pause.isPresent()) {
+      throw cause; // only the store can end the pause, so it must be asked again
+    }
     disabled = true;
     LevelLog.log(
         log,
         broker.isInMemory() ? Level.DEBUG : Level.WARN,
-        "A change of the broker of {} would not be noticed, and bowline move cannot hold it,"
+        "A change of the broker of {} would not be noticed, and {} cannot hold it,"
             + " because {}, and restart",
         owner,
+        owner.isOutbox() ? "bowline move" : "bowline move and bowline pause",
         cause.summary());
   }
 

@@ -8,6 +8,7 @@ import io.bowline.move.engine.TopicBrokerPlacement.RollCallState;
 import io.bowline.transport.Cluster;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +17,8 @@ import java.util.StringJoiner;
 import java.util.TreeSet;
 
 /**
- * Writes and reads the stored form of a placement, the record of which broker has a topic: see
- * {@code docs/internals/wire-format.md}.
+ * Writes and reads the stored forms of a placement, the record of which broker has a topic, and of
+ * a group's pause: see {@code docs/internals/wire-format.md}.
  */
 public final class TopicBrokerPlacementCodec {
   private static final String VERSION = "1";
@@ -41,8 +42,22 @@ public final class TopicBrokerPlacementCodec {
     if (placement.rollCall() != RollCallState.UNSUPPORTED) {
       out.valuesOf(ROLL_CALL_FIELD).add(placement.rollCall().name());
     }
+    return out.toBytes();
+  }
+
+  public static byte[] write(GroupPause pause) {
+    TopicBrokerPlacementCodec out = new TopicBrokerPlacementCodec();
+    out.valuesOf("group").add(pause.group());
+    out.valuesOf("by").add(pause.by());
+    out.valuesOf("since").add(pause.since().toString());
+    out.valuesOf("reason").add(pause.reason());
+    out.valuesOf("confirmed").addAll(pause.confirmedTopics());
+    return out.toBytes();
+  }
+
+  private byte[] toBytes() {
     StringJoiner text = new StringJoiner(";").add(VERSION);
-    out.valuesByField.forEach((name, values) ->
+    valuesByField.forEach((name, values) ->
         values.forEach(value -> text.add(name + "=" + URLEncoder.encode(value, UTF_8))));
     return text.toString().getBytes(UTF_8);
   }
@@ -55,11 +70,12 @@ public final class TopicBrokerPlacementCodec {
     valuesOf(prefix + "id").addAll(broker.cluster().ids());
   }
 
-  public static TopicBrokerPlacement read(byte[] stored) {
+  private static TopicBrokerPlacementCodec parse(byte[] stored) {
     String[] parts = new String(stored, UTF_8).split(";", -1);
     if (!parts[0].equals(VERSION)) {
       throw new IllegalStateException(
-          "The stored record of a topic's broker has an unknown format: upgrade Bowline");
+          "The stored record of a topic's broker or of a pause has an unknown format: upgrade"
+              + " Bowline");
     }
     TopicBrokerPlacementCodec in = new TopicBrokerPlacementCodec();
     for (String part : parts) {
@@ -68,6 +84,21 @@ public final class TopicBrokerPlacementCodec {
         in.valuesOf(field[0]).add(URLDecoder.decode(field[1], UTF_8));
       }
     }
+    return in;
+  }
+
+  public static GroupPause readPause(byte[] stored) {
+    TopicBrokerPlacementCodec in = parse(stored);
+    return new GroupPause(
+        in.requireValue("group"),
+        in.requireValue("by"),
+        Instant.parse(in.requireValue("since")),
+        in.requireValue("reason"),
+        in.valuesOf("confirmed"));
+  }
+
+  public static TopicBrokerPlacement read(byte[] stored) {
+    TopicBrokerPlacementCodec in = parse(stored);
     String topic = in.requireValue("topic");
     return new TopicBrokerPlacement(
         in.valuesOf("outbox").isEmpty()
@@ -101,6 +132,7 @@ public final class TopicBrokerPlacementCodec {
     return valuesOf(name).stream()
         .findFirst()
         .orElseThrow(() ->
-            new IllegalStateException("The stored record of a topic's broker lacks its " + name));
+            new IllegalStateException(
+                "The stored record of a topic's broker or of a pause lacks its " + name));
   }
 }

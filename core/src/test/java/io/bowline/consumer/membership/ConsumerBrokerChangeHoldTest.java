@@ -2,15 +2,19 @@
 package io.bowline.consumer.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.retrystore.RetryStoreFixture;
 import io.bowline.consumer.retrystore.TroubledRetryStore;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
@@ -24,18 +28,24 @@ import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A consumer handles nothing while its store says that its topic is on another broker. */
+/**
+ * A consumer handles nothing while its store says that its topic is on another broker, or that its
+ * group is paused.
+ */
 class ConsumerBrokerChangeHoldTest {
   private static final BrokerIdentity OTHER =
       new BrokerIdentity("other", Set.of("other:0"), new Cluster("", Set.of("other"), Set.of("1")));
@@ -52,6 +62,8 @@ class ConsumerBrokerChangeHoldTest {
     final Map<GroupOrOutbox, TopicBrokerPlacement> here = new ConcurrentHashMap<>();
     volatile boolean elsewhere;
     volatile boolean failsSharedReads;
+    volatile @Nullable RuntimeException failure;
+    final AtomicReference<@Nullable GroupPause> pause = new AtomicReference<>();
 
     @Override
     public List<TopicBrokerPlacement> read(GroupOrOutbox owner) {
@@ -60,12 +72,24 @@ class ConsumerBrokerChangeHoldTest {
     }
 
     @Override
-    public List<TopicBrokerPlacement> readEach(List<GroupOrOutbox> owners) {
+    public GroupRecords readGroups(List<GroupOrOutbox> groups) {
       reads.incrementAndGet();
-      if (failsSharedReads) {
+      RuntimeException outage = failure;
+      if (outage != null) {
+        throw outage;
+      }
+      if (failsSharedReads && groups.size() > 1) {
         throw new IllegalStateException("The record of another group is damaged");
       }
-      return owners.stream().flatMap(owner -> find(owner).stream()).toList();
+      return new GroupRecords(
+          groups.stream().flatMap(owner -> find(owner).stream()).toList(),
+          Stream.ofNullable(pause.get()).toList());
+    }
+
+    @Override
+    public boolean compareAndSetPause(
+        String group, @Nullable GroupPause expected, @Nullable GroupPause next) {
+      return pause.compareAndSet(expected, next);
     }
 
     private List<TopicBrokerPlacement> find(GroupOrOutbox owner) {
@@ -190,11 +214,113 @@ class ConsumerBrokerChangeHoldTest {
   void aMemberReadsByItselfIfTheSharedReadFails() throws InterruptedException {
     records.failsSharedReads = true;
     ReliableConsumer consumer = start();
+    ScriptedSubscription first = broker.nextSubscription();
+    ReliableConsumer other = start(broker.connected(), "other");
     try {
-      ScriptedSubscription first = broker.nextSubscription();
       awaitFurtherChecks();
       records.elsewhere = true;
       machine.runUntil("it has left", first::isClosed);
+    } finally {
+      machine.runUntilDone(consumer::close);
+      machine.runUntilDone(other::close);
+    }
+  }
+
+  private void pauseGroup() {
+    records.pause.set(new GroupPause("billing", "anna", Instant.EPOCH, "release 41", Set.of()));
+  }
+
+  private static boolean isPausedWithGroup(ReliableConsumer consumer) {
+    return consumer.health().reason().contains("anna has paused the whole group");
+  }
+
+  @Test
+  void aPausedGroupLeavesConfirmsAndAsksItsStoreNoMoreOften() throws InterruptedException {
+    ReliableConsumer consumer = start();
+    try {
+      ScriptedSubscription first = broker.nextSubscription();
+      assertReadsEveryFiveSeconds();
+      pauseGroup();
+      machine.runUntil("it has left", first::isClosed);
+      awaitFurtherChecks();
+
+      assertEquals(Set.of("orders"), Objects.requireNonNull(records.pause.get()).confirmedTopics());
+      assertEquals(Health.Status.DEGRADED, consumer.health().status());
+      assertTrue(isPausedWithGroup(consumer), consumer.health()::reason);
+      assertReadsEveryFiveSeconds();
+      assertEquals(1, joins.get());
+
+      records.pause.set(null);
+      machine.runUntil("it has joined again", () -> joins.get() > 1);
+      ScriptedSubscription second = broker.nextSubscription();
+      second.deliver("a", "a1");
+      ConsumerFixture.awaitAccepted(second, "a1");
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  private void assertReadsEveryFiveSeconds() {
+    SteadyClock clock = machine.clock();
+    int before = records.reads.get();
+    machine.runUntil("the store was read often", () -> records.reads.get() >= before + 10);
+    Duration passed = Duration.ofNanos(clock.nanos());
+    assertTrue(passed.toSeconds() >= 8 * 5, () -> "10 reads in " + passed);
+  }
+
+  @Test
+  void aStartWithoutTheStoreWaitsForItsAnswerAndThenObeysThePause() {
+    pauseGroup();
+    records.failure = new IllegalStateException("The database is away");
+    ReliableConsumer consumer = start();
+    try {
+      awaitFurtherChecks();
+      records.failure = null;
+      machine.runUntil("it knows the pause", () -> isPausedWithGroup(consumer));
+      awaitFurtherChecks();
+      assertEquals(0, joins.get());
+      assertEquals(0, retries.calls("lease"));
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void aPauseOutlastsAStoreThatIsAwayOrUnreadableAndStillEnds() {
+    pauseGroup();
+    ReliableConsumer consumer = start();
+    try {
+      RuntimeException away = new IllegalStateException("The database is away");
+      records.failure = away;
+      awaitFurtherChecks();
+      records.failure = new UnreadableTable("Denied", "bowline_gap_chain", "grant it", false, away);
+      awaitFurtherChecks();
+      assertEquals(0, joins.get());
+
+      records.pause.set(null);
+      records.failure = null;
+      machine.runUntil("it has joined", () -> joins.get() > 0);
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void thePausesOfAnInstanceAndOfItsGroupDoNotEndEachOther() {
+    pauseGroup();
+    ReliableConsumer consumer = start();
+    try {
+      consumer.pause("a thread dump");
+      consumer.resume();
+      assertTrue(isPausedWithGroup(consumer), consumer.health()::reason);
+      assertFalse(consumer.isPaused());
+
+      consumer.pause("a heap dump");
+      assertTrue(isPausedWithGroup(consumer) && consumer.health().reason().contains("a heap dump"));
+      records.pause.set(null);
+      machine.runUntil("the group goes on", () -> !isPausedWithGroup(consumer));
+      assertTrue(consumer.isPaused());
+      assertTrue(consumer.health().reason().contains("a heap dump"), consumer.health()::reason);
     } finally {
       machine.runUntilDone(consumer::close);
     }

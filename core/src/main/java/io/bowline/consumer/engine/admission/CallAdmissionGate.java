@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +74,8 @@ public final class CallAdmissionGate {
   private volatile long resumedAtNanos = Long.MIN_VALUE;
   private volatile boolean hasNoRecentFailures;
   private volatile State state;
+  private volatile @Nullable BlockReason ownPause;
+  private volatile @Nullable BlockReason groupPause;
 
   /** A timer that runs the gate's delayed tasks. */
   public interface DelayScheduler {
@@ -83,7 +86,7 @@ public final class CallAdmissionGate {
   /**
    * Whether calls of the handler may start.
    *
-   * @param pause set during a pause
+   * @param pause set during a pause of this consumer, of its group, or of both
    * @param openCircuit set while the circuit is open
    * @param admittingSinceNanos when calls were last allowed again; initially the start
    * @param isPastOutageLimit whether the circuit has been open for so long that its probes use
@@ -317,28 +320,61 @@ public final class CallAdmissionGate {
         : before.withRate(perSecond, nowNanos);
   }
 
+  /** Begins this consumer's own pause, or changes its reason. */
   public synchronized void pause(String why) {
-    BlockReason before = state.pause();
-    long since = before == null ? nanoClock.getAsLong() : before.sinceNanos();
-    state =
-        new State(new BlockReason(why, since), state.openCircuit(), state.admittingSinceNanos());
-    admitsWithoutLock = false;
+    BlockReason before = ownPause;
+    ownPause = new BlockReason(why, before == null ? nanoClock.getAsLong() : before.sinceNanos());
+    applyPauses();
   }
 
-  /** Ends a pause, and returns whether there was one. */
+  /** Ends this consumer's own pause, and returns whether there was one. */
   public boolean resume() {
     boolean was;
     synchronized (this) {
-      was = isPaused();
-      if (was) {
-        restartOutageTimer();
-        resumedAtNanos = nanoClock.getAsLong();
-        state = new State(null, state.openCircuit(), nanoClock.getAsLong());
-        updateAdmitsWithoutLock();
-      }
+      was = hasOwnPause();
+      ownPause = null;
+      applyPauses();
     }
     wakeWaiting();
     return was;
+  }
+
+  /** Begins the pause of the whole group, or ends it with null. The consumer's own one stays. */
+  public void setGroupPause(@Nullable BlockReason pause) {
+    synchronized (this) {
+      groupPause = pause;
+      applyPauses();
+    }
+    wakeWaiting();
+  }
+
+  private void applyPauses() {
+    BlockReason pause =
+        Stream.of(groupPause, ownPause)
+            .flatMap(Stream::ofNullable)
+            .reduce((group, own) ->
+                new BlockReason(
+                    group.reason() + ". This instance is also paused by itself: " + own.reason(),
+                    Math.min(group.sinceNanos(), own.sinceNanos())))
+            .orElse(null);
+    if (pause != null) {
+      state = new State(pause, state.openCircuit(), state.admittingSinceNanos());
+    } else if (isPaused()) {
+      restartOutageTimer();
+      resumedAtNanos = nanoClock.getAsLong();
+      state = new State(null, state.openCircuit(), nanoClock.getAsLong());
+    }
+    updateAdmitsWithoutLock();
+  }
+
+  public boolean hasOwnPause() {
+    return ownPause != null;
+  }
+
+  /** How long the whole group has been paused, which is at least 1 during a pause, and else 0. */
+  public double groupPauseSeconds() {
+    BlockReason pause = groupPause;
+    return pause == null ? 0 : Math.max(1, (nanoClock.getAsLong() - pause.sinceNanos()) / 1e9);
   }
 
   /** Starts the circuit breaker's wait again, after a time in which it could not probe. */

@@ -13,21 +13,37 @@ import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.outbox.MongoDatabaseInspector;
+import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacementCodec;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores placements, the records of which broker a group or outbox uses for a topic, in the
- * collection {@code bowline_placement}. Thread-safe.
+ * collection {@code bowline_placement}. A group's pause is a document of its own there.
+ * Thread-safe.
  */
 public final class MongoBrokerPlacementStore implements PlacementStore {
+  private static final String PAUSE_FIELD = "pause";
+
+  /**
+   * The state of a pause's document. 2.0.0 decodes the state of every document, and has no use for
+   * an outbox without a topic on a broker of no known system.
+   */
+  private static final String STATE_OF_PAUSE =
+      "1;outbox=bowline-pause;topic=;state=ANYWHERE;lanes=0;system=none;namespace=";
+
   private final MongoStoreDatabase mongo;
   private final MongoCollection<Document> placements;
 
@@ -47,24 +63,90 @@ public final class MongoBrokerPlacementStore implements PlacementStore {
     return TopicBrokerPlacementCodec.read(MongoStoreDatabase.readBytes(stored, "state"));
   }
 
-  private List<TopicBrokerPlacement> findPlacements(String description, Bson filter) {
+  private static String pauseKey(String group) {
+    return HexFormat.of().formatHex(RowKeyDigest.of(PAUSE_FIELD, group));
+  }
+
+  private static GroupPause decodePause(Document stored) {
+    return TopicBrokerPlacementCodec.readPause(MongoStoreDatabase.readBytes(stored, PAUSE_FIELD));
+  }
+
+  private GroupRecords find(String description, Bson filter) {
+    Map<Boolean, List<Document>> byIsPause =
+        mongo
+            .runOperation(description, () -> placements.find(filter).into(new ArrayList<>()))
+            .stream()
+            .collect(Collectors.partitioningBy(one -> one.containsKey(PAUSE_FIELD)));
+    return new GroupRecords(
+        byIsPause.getOrDefault(false, List.of()).stream()
+            .map(MongoBrokerPlacementStore::decodePlacement)
+            .toList(),
+        byIsPause.getOrDefault(true, List.of()).stream()
+            .map(MongoBrokerPlacementStore::decodePause)
+            .toList());
+  }
+
+  @Override
+  public GroupRecords readGroups(List<TopicBrokerPlacement.GroupOrOutbox> groups) {
+    return find(
+        "Reading the broker of " + (groups.size() == 1 ? groups.getFirst() : "several groups"),
+        Filters.in(
+            "owner",
+            groups.stream()
+                .flatMap(one -> Stream.of(ownerKey(one), pauseKey(one.name())))
+                .toList()));
+  }
+
+  @Override
+  public List<GroupPause> readAllPauses() {
+    return find("Reading the pauses of groups", Filters.exists(PAUSE_FIELD)).pauses();
+  }
+
+  @Override
+  public boolean compareAndSetPause(
+      String group, @Nullable GroupPause expected, @Nullable GroupPause next) {
+    Bson byId = eq(RowKeyDigest.of(PAUSE_FIELD, group));
     return mongo.runOperation(
-        description,
-        () ->
-            placements
-                .find(filter)
-                .map(MongoBrokerPlacementStore::decodePlacement)
-                .into(new ArrayList<>()));
+        "Changing the pause of group " + group,
+        () -> {
+          Document found = placements.find(byId).first();
+          if (!Objects.equals(expected, found == null ? null : decodePause(found))) {
+            return false;
+          }
+          if (found == null) {
+            return next == null || insertIfAbsent(byId, toDocument(next));
+          }
+          Bson unchanged = and(byId, eq(PAUSE_FIELD, found.get(PAUSE_FIELD)));
+          return next == null
+              ? placements.deleteOne(unchanged).getDeletedCount() > 0
+              : placements
+                      .updateOne(unchanged, new Document("$set", toDocument(next)))
+                      .getMatchedCount()
+                  > 0;
+        });
+  }
+
+  private static Document toDocument(GroupPause pause) {
+    return new Document("owner", pauseKey(pause.group()))
+        .append("state", STATE_OF_PAUSE.getBytes(StandardCharsets.UTF_8))
+        .append(PAUSE_FIELD, TopicBrokerPlacementCodec.write(pause));
+  }
+
+  private boolean insertIfAbsent(Bson byId, Document fields) {
+    return placements
+            .updateOne(byId, Updates.setOnInsert(fields), new UpdateOptions().upsert(true))
+            .getUpsertedId()
+        != null;
   }
 
   @Override
   public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
-    return findPlacements("Reading the broker of " + owner, eq("owner", ownerKey(owner)));
+    return find("Reading the broker of " + owner, eq("owner", ownerKey(owner))).placements();
   }
 
   @Override
   public List<TopicBrokerPlacement> readAll() {
-    return findPlacements("Reading the brokers of all topics", Filters.empty());
+    return find("Reading the brokers of all topics", Filters.empty()).placements();
   }
 
   @Override
@@ -77,10 +159,7 @@ public final class MongoBrokerPlacementStore implements PlacementStore {
         "Recording the broker of " + next.owner(),
         () -> {
           if (expected == null) {
-            return placements
-                    .updateOne(byId, Updates.setOnInsert(fields), new UpdateOptions().upsert(true))
-                    .getUpsertedId()
-                != null;
+            return insertIfAbsent(byId, fields);
           }
           Document found = placements.find(byId).first();
           return found != null
