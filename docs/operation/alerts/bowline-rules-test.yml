@@ -312,6 +312,28 @@ tests:
             value: 1
           - labels: 'ALERTS{alertname="BowlineGroupWithoutMember", alertstate="firing", group="gone", severity="page", topic="orders"}'
             value: 1
+  - name: BowlineGroupPaused
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_paused_seconds{instance="a",group="billing",topic="orders"}'
+        values: '1+60x45'
+      - series: 'bowline_consumer_health{instance="a",group="billing",topic="orders",status="degraded"}'
+        values: '1x45'
+      - series: 'bowline_consumer_lag_messages{instance="a",group="billing",topic="orders"}'
+        values: '20000+1000x45'
+      - series: 'bowline_retrystore_overdue_seconds{instance="a",group="billing",topic="orders"}'
+        values: '0+60x45'
+      - series: 'bowline_retrystore_age_seconds{instance="a",group="billing",topic="orders"}'
+        values: '86000+60x45'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 29m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineGroupPaused", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
   - name: BowlineConsumerHeldBack
     interval: 1m
     input_series:

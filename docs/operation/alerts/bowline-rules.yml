@@ -175,6 +175,7 @@ groups:
       - alert: BowlineConsumerHeldBack
         expr: |-
           sum by (instance, group, topic) (bowline_consumer_health{status="degraded"}) > 0
+            unless on (group, topic) bowline_consumer_paused_seconds > 0
         for: 30m
         labels:
           severity: ticket
@@ -182,6 +183,16 @@ groups:
           summary: "A consumer of group {{ $labels.group }} on {{ $labels.topic }} has been degraded for 30 minutes"
           description: "It is paused, its circuit is open, or its handler keeps failing. The log has the reason."
           runbook: docs/operation/runbooks.md#bowlineconsumerheldback
+      # It stands in for the alerts that a pause would raise about health, the backlog and retries.
+      - alert: BowlineGroupPaused
+        expr: |-
+          max by (group, topic) (bowline_consumer_paused_seconds) > 1800
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Group {{ $labels.group }} on {{ $labels.topic }} has been paused for more than 30 minutes"
+          description: "Its messages wait at the broker until their retention ends. Health says who has paused it, and why."
+          runbook: docs/operation/runbooks.md#bowlinegrouppaused
       # Lasts while letters of the last seven days wait, or for a day if their number is unknown.
       # The subquery keeps the last known number through a restart or an outage of the broker.
       - alert: BowlineDeadLetters
@@ -269,7 +280,7 @@ groups:
           severity: page
         annotations:
           summary: "Many messages of {{ $labels.topic }} become dead letters of {{ $labels.group }}"
-          description: "At least a tenth of the messages fail for good, so a sender, a release or a dependency is faulty. Pause the listener until that is repaired."
+          description: "At least a tenth of the messages fail for good, so a sender, a release or a dependency is faulty. Pause the group until that is repaired."
           runbook: docs/operation/runbooks.md#bowlinemanydeadletters
       - alert: BowlineLanesMove
         expr: |-
@@ -318,6 +329,7 @@ groups:
         expr: |-
           (max by (group, topic) (bowline_retrystore_overdue_seconds >= 0)
             or last_over_time((max by (group, topic) (bowline_retrystore_overdue_seconds >= 0))[1h:1m])) > 300
+            unless on (group, topic) bowline_consumer_paused_seconds > 0
         for: 5m
         labels:
           severity: ticket
@@ -329,6 +341,7 @@ groups:
         expr: |-
           (max by (group, topic) (bowline_retrystore_age_seconds >= 0)
             or last_over_time((max by (group, topic) (bowline_retrystore_age_seconds >= 0))[1h:1m])) > 86400
+            unless on (group, topic) bowline_consumer_paused_seconds > 0
         labels:
           severity: ticket
         annotations:
@@ -418,6 +431,7 @@ groups:
           and
           max by (group, topic) (bowline_consumer_lag_messages)
             > max by (group, topic) (bowline_consumer_lag_messages offset 10m)
+          unless on (group, topic) bowline_consumer_paused_seconds > 0
         for: 15m
         labels:
           severity: ticket

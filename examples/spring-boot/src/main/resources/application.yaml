@@ -25,5 +25,4 @@ management:
     probes.enabled: true
     group.liveness: { include: "livenessState,bowline", show-details: never }
 --- # Turn this on only together with a login, as in Logins.java.
-management.endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
-management.endpoint.bowlinelisteners.access: unrestricted
+management.endpoints.web.exposure.include: health,prometheus,bowline,threaddump

@@ -3,8 +3,6 @@ package io.bowline.conventions.guides;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.BasicAuthenticator;
 import com.sun.net.httpserver.HttpContext;
@@ -28,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The sample of {@code on-call.md} that serves health and pauses a consumer. */
+/** The sample of {@code on-call.md} that serves health. */
 final class OnCallSampleTest {
   private final HttpClient http = HttpClient.newHttpClient();
   private final byte[] operatorPassword = "on-call".getBytes(UTF_8);
@@ -60,21 +58,6 @@ final class OnCallSampleTest {
                 exchange.getResponseBody().write(text.getBytes(UTF_8));
               }
             });
-    HttpContext pause =
-        server.createContext(
-            "/pause",
-            exchange -> {
-              try (exchange) {
-                switch (exchange.getRequestMethod()) {
-                  case "PUT" -> consumer.pause("by an operator");
-                  case "DELETE" -> consumer.resume();
-                  default -> {}
-                }
-                exchange.sendResponseHeaders(200, 0);
-                String text = "paused: " + consumer.isPaused() + "\n";
-                exchange.getResponseBody().write(text.getBytes(UTF_8));
-              }
-            });
     BasicAuthenticator operator =
         new BasicAuthenticator("operator") {
           @Override
@@ -84,7 +67,6 @@ final class OnCallSampleTest {
           }
         };
     reasons.setAuthenticator(operator);
-    pause.setAuthenticator(operator);
     server.start();
   }
 
@@ -95,36 +77,25 @@ final class OnCallSampleTest {
   }
 
   @Test
-  void theOperatorPausesAndResumesWhileHealthSaysWhy() {
-    assertEquals("paused: true\n", send("PUT", "/pause", "operator:on-call").body());
+  void onlyTheOperatorReadsWhyTheServiceIsDegraded() {
+    consumer.pause("by an operator");
     Patience.until(
         "health has the reason",
         () ->
-            send("GET", "/reasons", "operator:on-call")
-                .body()
-                .matches("(?s)DEGRADED.*by an operator.*"));
-    assertEquals(200, send("GET", "/health", ":").statusCode());
-    assertEquals("", send("GET", "/health", ":").body());
-    assertEquals(401, send("GET", "/reasons", ":").statusCode());
-    assertTrue(consumer.isPaused());
-
-    assertEquals("paused: false\n", send("DELETE", "/pause", "operator:on-call").body());
+            send("/reasons", "operator:on-call").body().matches("(?s)DEGRADED.*by an operator.*"));
+    assertEquals(200, send("/health", ":").statusCode());
+    assertEquals("", send("/health", ":").body());
+    assertEquals(401, send("/reasons", ":").statusCode());
+    assertEquals(401, send("/reasons", "operator:guess").statusCode());
   }
 
-  @Test
-  void aPauseWithAWrongPasswordChangesNothing() {
-    assertEquals(401, send("PUT", "/pause", "operator:guess").statusCode());
-    assertFalse(consumer.isPaused());
-  }
-
-  private HttpResponse<String> send(String method, String path, String login) {
+  private HttpResponse<String> send(String path, String login) {
     HttpRequest request =
         HttpRequest.newBuilder(
                 URI.create("http://localhost:" + server.getAddress().getPort() + path))
             .header(
                 "Authorization",
                 "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))
-            .method(method, HttpRequest.BodyPublishers.noBody())
             .build();
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
   }

@@ -51,6 +51,7 @@ final class ActuatorPathsTest {
     List<String> arguments = new ArrayList<>();
     arguments.add("--spring.datasource.url=jdbc:h2:mem:paths" + port);
     arguments.add("--operator.password=on-call");
+    arguments.addAll(Replica.LISTENERS_ENDPOINT);
     arguments.add("--server.address=127.0.0.1");
     arguments.add("--bowline.address=memory://paths-" + port);
     arguments.add("--server.port=" + ports.get(0));
@@ -68,6 +69,8 @@ final class ActuatorPathsTest {
       Request pause = new Request(port, base + "/bowlinelisteners/billing").post(PAUSE);
 
       assertEquals(401, pause.send().statusCode());
+      Request guess = new Request(port, base + "/bowlinelisteners/billing").post(PAUSE);
+      assertEquals(401, guess.login("operator", "guess").send().statusCode());
       assertFalse(billing.isPaused());
       for (String open : List.of("/health/liveness", "/health/readiness")) {
         assertEquals(200, new Request(port, base + open).send().statusCode(), open);

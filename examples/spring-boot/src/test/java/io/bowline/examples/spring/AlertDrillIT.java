@@ -60,9 +60,7 @@ final class AlertDrillIT {
   private static final String FIRING = "ALERTS{alertstate='firing'}";
   private static final String PAGES = "ALERTS{alertstate='firing', severity='page'}";
   private static final String LIST_OUTBOX = "bowline outbox list \"$STORE\" shop";
-  private static final String SET_PAUSED =
-      "curl -sS --fail-with-body -u operator localhost:9081/actuator/bowlinelisteners/billing"
-          + " -H 'Content-Type: application/json' -d '{\"paused\":%s}'";
+  private static final String RESUME = "bowline resume \"$STORE\" billing";
   private static final String DUMP_THREADS =
       "curl -sS --fail-with-body -u operator -H 'Accept: text/plain'"
           + " localhost:9081/actuator/threaddump";
@@ -279,19 +277,38 @@ final class AlertDrillIT {
       assertPaged(OUTAGE_ALERT);
     }
 
-    /** The operator pauses the listener, since the repair may take longer than messages wait. */
-    void failDependency() {
+    /**
+     * The operator pauses the group, since the repair may take longer than messages wait. A replica
+     * is restarted meanwhile.
+     */
+    void failDependency() throws IOException {
       beginIncident();
       taxes.answerWith(503);
       orderForManyCustomers();
       awaitAlerts("BowlineMessagesWait");
       Runbook runbook = operator.findCause("BowlineMessagesWait");
       assertShows(runbook.searchLogs("failed and is tried again in"), "response code: 503");
-      runbook.require("pause the listener");
-      Runbook pause = operator.open("BowlineHandlersFail");
-      assertShows(pause.runOnEachReplica(SET_PAUSED.formatted(true)), "\"paused\":true");
+      runbook.require("pause the group");
+      Runbook handlersFail = operator.open("BowlineHandlersFail");
+      handlersFail.run(
+          "bowline pause \"$STORE\" billing --reason REASON", Map.of("REASON", "'taxes fail'"), 0);
+      replicas.removeLast().terminate();
+      prometheus.scrape(launchReplica(taxes));
+      Runbook paused = operator.findCause("BowlineGroupPaused");
+      Patience.until(
+          "each replica is paused",
+          () ->
+              replicas.stream()
+                  .allMatch(one ->
+                      operator
+                          .open("Find the cause")
+                          .runOn(one, READ_HEALTH)
+                          .contains("taxes fail")));
+      prometheus.await("min(bowline_consumer_paused_seconds) > 0");
+      assertShows(paused.run(RESUME + " --dry-run", 0), "taxes fail");
       taxes.answerWith(200);
-      pause.runOnEachReplica(SET_PAUSED.formatted(false));
+      paused.require(RESUME + "`");
+      handlersFail.run(RESUME, 0);
       awaitRepair("BowlineMessagesWait");
       assertPaged("BowlineMessagesWait");
     }
@@ -340,6 +357,13 @@ final class AlertDrillIT {
     }
 
     private Replica startReplica(TaxService dependency, String... settings) throws IOException {
+      Replica replica = launchReplica(dependency, settings);
+      replica.awaitHealthy();
+      prometheus.scrape(replica);
+      return replica;
+    }
+
+    private Replica launchReplica(TaxService dependency, String... settings) throws IOException {
       List<String> all = new ArrayList<>(List.of(settings));
       all.addAll(dependency.replicaArguments());
       all.add("--spring.profiles.active=" + BROKER);
@@ -348,8 +372,7 @@ final class AlertDrillIT {
       Replica replica =
           new Replica(file, database.address(), broker.address(), all.toArray(String[]::new));
       replicas.add(replica);
-      replica.awaitHealthy();
-      prometheus.scrape(replica);
+      replica.awaitReady();
       return replica;
     }
 

@@ -99,27 +99,8 @@ final class ManagementPortTest {
   }
 
   @Test
-  void theOperatorPausesAndResumesAListener() {
-    assertEquals(200, change(PAUSE).login("operator", "on-call").send().statusCode());
-    assertTrue(isPaused());
-
-    change("{\"paused\":false}").login("operator", "on-call").send();
-    assertFalse(isPaused());
-  }
-
-  @Test
-  void aPauseWithoutTheOperatorsLoginChangesNothing() {
-    assertEquals(401, change(PAUSE).send().statusCode());
-    assertEquals(401, change(PAUSE).login("operator", "guess").send().statusCode());
-    assertEquals(401, change(PAUSE).login("user", "demo").send().statusCode());
-    assertFalse(isPaused());
-  }
-
-  @Test
-  void aPauseOnThePublicPortChangesNothing() {
-    Request pause = new Request(publicPort, LISTENER).post(PAUSE).login("operator", "on-call");
-
-    assertEquals(4, pause.send().statusCode() / 100);
+  void noEndpointChangesAListener() {
+    assertEquals(4, change(PAUSE).login("operator", "on-call").send().statusCode() / 100);
     assertFalse(isPaused());
   }
 

@@ -27,6 +27,13 @@ final class Replica implements AutoCloseable {
   static final String OPERATOR_PASSWORD = "on-call";
 
   private static final String USER_PASSWORD = "customer";
+
+  /** The arguments that turn on the endpoint which changes one instance. */
+  static final List<String> LISTENERS_ENDPOINT =
+      List.of(
+          "--management.endpoints.web.exposure.include=health,prometheus,bowline,bowlinelisteners,threaddump",
+          "--management.endpoint.bowlinelisteners.access=unrestricted");
+
   private static final Path TEST_CLASSES = Path.of("target", "test-classes").toAbsolutePath();
 
   private final List<Integer> ports = FreePorts.take(2);
@@ -122,7 +129,7 @@ final class Replica implements AutoCloseable {
     }
   }
 
-  /** Pauses or resumes its listener. */
+  /** Pauses or resumes its listener. It must have been started with {@link #LISTENERS_ENDPOINT}. */
   void setPaused(boolean paused) {
     Request change =
         new Request(managementPort(), "/actuator/bowlinelisteners/billing")
@@ -146,8 +153,7 @@ final class Replica implements AutoCloseable {
         == 200;
   }
 
-  /** Waits until it is ready, and its consumer and its relay are healthy. */
-  void awaitHealthy() {
+  void awaitReady() {
     while (!passes("readiness")) { // on a busy machine, the whole start takes longer than one wait
       int logged = lines().size();
       Patience.until(
@@ -156,6 +162,11 @@ final class Replica implements AutoCloseable {
           this::lines);
       assertTrue(runs(), () -> String.join("\n", lines()));
     }
+  }
+
+  /** Waits until it is ready, and its consumer and its relay are healthy. */
+  void awaitHealthy() {
+    awaitReady();
     Patience.until(
         "it is healthy", () -> !health().matches("(?s).*(DEGRADED|DOWN).*"), this::health);
   }

@@ -138,6 +138,7 @@ final class WatchedShop {
   private Replica launch(String address, String... settings) throws IOException {
     List<String> all = new ArrayList<>(List.of(settings));
     all.add("--spring.profiles.active=" + profile);
+    all.addAll(Replica.LISTENERS_ENDPOINT); // a group's pause would be in the drills' backups
     Path log = logs.resolve(instancesStarted++ + ".log");
     return closeLater(new Replica(log, address, broker.address(), all.toArray(String[]::new)));
   }
