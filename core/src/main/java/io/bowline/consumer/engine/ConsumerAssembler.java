@@ -175,7 +175,7 @@ public final class ConsumerAssembler {
             disposition.failureClasses(),
             disposition.deadLetterTopic() != null,
             outages);
-    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(gate);
+    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(gate, clock);
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);
     }
@@ -293,7 +293,8 @@ public final class ConsumerAssembler {
         outOfTurnResender);
   }
 
-  private ConsumerBrokerChangeHold createBrokerChangeHold(CallAdmissionGate gate) {
+  private ConsumerBrokerChangeHold createBrokerChangeHold(
+      CallAdmissionGate gate, SteadyClock gateClock) {
     RetryStoreSettings retrySettings = settings.diversion().retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     Optional<PlacementStore> lanePlacements =
@@ -312,16 +313,16 @@ public final class ConsumerAssembler {
         settings.invocation().handlerStores().placements(),
         deadLetterAndParkingTopics,
         newGroupHold,
-        pause -> applyGroupPause(gate, pause));
+        pause -> applyGroupPause(gate, gateClock, pause));
   }
 
-  private void applyGroupPause(CallAdmissionGate gate, Optional<GroupPause> pause) {
+  private void applyGroupPause(
+      CallAdmissionGate gate, SteadyClock clock, Optional<GroupPause> pause) {
     if (pause.isEmpty()) {
       gate.setGroupPause(null);
       log.info("{} is no longer paused with its group", describeConsumer());
       return;
     }
-    SteadyClock clock = broker.machine().clock();
     Duration age = Duration.between(pause.get().since(), clock.instant());
     String reason = pause.get().describe() + ". To end that, run bowline resume";
     gate.setGroupPause(

@@ -260,6 +260,21 @@ class ConsumerBrokerChangeHoldTest {
     }
   }
 
+  @Test
+  void theAgeOfAPauseDoesNotIncludeThatOfTheConsumer() {
+    SteadyClock clock = machine.clock();
+    ReliableConsumer consumer = start();
+    try {
+      machine.advance(Duration.ofDays(1));
+      records.pause.set(new GroupPause("billing", "anna", clock.instant(), "release 41", Set.of()));
+      machine.runUntil("it knows the pause", () -> isPausedWithGroup(consumer));
+      String reason = consumer.health().reason();
+      assertTrue(reason.matches(".*paused for (\\d{1,2} min )?[\\d.]+ m?s: .*"), reason);
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
   private void assertReadsEveryFiveSeconds() {
     SteadyClock clock = machine.clock();
     int before = records.reads.get();
