@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.ChangeResult;
 import io.bowline.cli.repair.PauseGroup;
 import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.PlacementStore;
@@ -119,7 +120,7 @@ record GroupPausePage(ConsoleStores stores) {
               false,
               () -> {
                 PauseGroup.Outcome outcome = runOn(store, change -> change.apply(plan));
-                return new ChangePlan.Result(outcome.summary(), outcome.warnings());
+                return new ChangeResult(outcome.summary(), outcome.warnings());
               });
         });
   }

@@ -9,6 +9,7 @@ import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.repair.engine.RepairRefused;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -22,8 +23,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pauses all instances of a group, or ends that pause. A refusal is an {@link
- * IllegalStateException}, and changes nothing. Thread-safe.
+ * Pauses all instances of a group, or ends that pause. A refusal is a {@link RepairRefused}, and
+ * changes nothing. Thread-safe.
  */
 public record PauseGroup(PlacementStore store) {
   /** Instances ask their store every 5 s. */
@@ -119,8 +120,8 @@ public record PauseGroup(PlacementStore store) {
     return new Plan(request, found);
   }
 
-  private static IllegalStateException refuseUnknownGroup(String group, List<Group> known) {
-    return new IllegalStateException(
+  private static RepairRefused refuseUnknownGroup(String group, List<Group> known) {
+    return new RepairRefused(
         ("Nothing is changed: this store knows no group %s%s. A group is known, once it has run, to"
              + " its retry store, or else to the gap store that it names, or else to the database"
              + " of its inbox or version guard. Without any of them it cannot obey, so pause each"
@@ -133,8 +134,8 @@ public record PauseGroup(PlacementStore store) {
                         + LogSafeText.formatList(known.stream().map(Group::name).toList())));
   }
 
-  private static IllegalStateException refuse(Request request, String cause) {
-    return new IllegalStateException(
+  private static RepairRefused refuse(Request request, String cause) {
+    return new RepairRefused(
         "Nothing is changed for group %s: %s"
             .formatted(LogSafeText.formatName(request.group()), cause));
   }
