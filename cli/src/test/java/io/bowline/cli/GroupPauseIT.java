@@ -96,7 +96,7 @@ final class GroupPauseIT {
 
       pause(store, teams.group);
       members.forEach(GroupPauseIT::awaitPaused);
-      if (broker != Broker.ROCKETMQ) {
+      if (broker == Broker.RABBITMQ) {
         Patience.until(
             "all have left, and the broker has the rest",
             () ->
@@ -121,7 +121,24 @@ final class GroupPauseIT {
                 () -> billing.countHandled() > handled || !teams.reported.isEmpty()));
         assertEquals(List.of(), warnings.containing(teams.group));
       }
-      if (broker == Broker.RABBITMQ) { // it counts probes too, but no delivery that a member holds
+      if (broker == Broker.KAFKA) { // it would forget the position of a group without members
+        assertEquals(
+            Optional.of(true), teams.plain.admin().hasMembers(teams.topic, teams.group).value());
+      }
+      if (broker == Broker.RABBITMQ) {
+        Shell.Result removal =
+            Shell.run(
+                Shell.patient(
+                    "tables",
+                    "remove-group",
+                    broker.address(),
+                    teams.topic,
+                    teams.group,
+                    "--store",
+                    store,
+                    "--unused"));
+        assertTrue(removal.err().contains("is only paused"), removal::toString);
+        // It counts probes too, but no delivery that a member holds
         assertTrue(
             teams.plain.admin().backlog(teams.topic, teams.group).messages() >= 128 - handled);
       }

@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses all instances of a group, or ends that pause. A refusal is a {@link RepairRefused}, and
@@ -35,8 +34,9 @@ public record PauseGroup(PlacementStore store) {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  private static final String OLDER_INSTANCES =
-      "Instances of Bowline 2.0.0 do not know this pause, and go on.";
+  private static final String EXCEPTIONS =
+      "A consumer of another topic goes on, since it does not use this store. Instances of Bowline"
+          + " 2.0.0 do not know this pause, and go on.";
 
   /** A group that has recorded its topics in the store, or is paused there. */
   public record Group(String name, List<String> topics, Optional<GroupPause> pause) {}
@@ -75,7 +75,7 @@ public record PauseGroup(PlacementStore store) {
           .map(pause -> "Group %s would go on. %s".formatted(found.name(), pause.describe()))
           .orElseGet(() ->
               "All instances of group %s would stop handling %s until it is resumed, also after a restart. %s"
-                  .formatted(found.name(), String.join(", ", found.topics()), OLDER_INSTANCES));
+                  .formatted(found.name(), String.join(", ", found.topics()), EXCEPTIONS));
     }
   }
 
@@ -160,11 +160,11 @@ public record PauseGroup(PlacementStore store) {
     Optional<String> warning = awaitConfirmations(group, pause, unconfirmed, request.maxWait());
     String summary =
         unconfirmed.size() == group.topics().size()
-            ? "The pause of group %s is stored. %s"
-            : "Group %s is paused. An instance has stopped, and the others do within ten seconds."
-                + " %s";
+            ? "The pause of group %s is stored for %s. %s"
+            : "Group %s is paused on %s. An instance has stopped, and the others do within ten"
+                + " seconds. %s";
     return new Outcome(
-        summary.formatted(group.name(), OLDER_INSTANCES),
+        summary.formatted(group.name(), String.join(", ", group.topics()), EXCEPTIONS),
         List.copyOf(unconfirmed),
         warning.stream().toList());
   }
@@ -175,7 +175,7 @@ public record PauseGroup(PlacementStore store) {
     long began = System.nanoTime();
     try {
       while (true) {
-        GroupPause stored = readPause(group);
+        GroupPause stored = findPause(group.name()).orElse(null);
         if (stored == null || !stored.isSameOrderAs(pause)) {
           return Optional.of("Somebody has resumed the group meanwhile.");
         }
@@ -205,7 +205,7 @@ public record PauseGroup(PlacementStore store) {
     GroupPause planned = group.pause().orElseThrow();
     GroupPause stored;
     do { // an instance may confirm the pause at this moment
-      stored = readPause(group);
+      stored = findPause(group.name()).orElse(null);
       if (stored == null || !stored.isSameOrderAs(planned)) {
         throw refuse(
             request,
@@ -221,10 +221,7 @@ public record PauseGroup(PlacementStore store) {
   }
 
   /** Reads by key. A pause covers all topics, so any name will do for one. */
-  private @Nullable GroupPause readPause(Group group) {
-    return store
-        .readGroups(List.of(GroupOrOutbox.group(group.name(), "")))
-        .pauseOf(group.name())
-        .orElse(null);
+  public Optional<GroupPause> findPause(String group) {
+    return store.readGroups(List.of(GroupOrOutbox.group(group, ""))).pauseOf(group);
   }
 }

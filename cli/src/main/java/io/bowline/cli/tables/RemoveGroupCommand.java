@@ -6,8 +6,11 @@ import io.bowline.audit.Fact;
 import io.bowline.cli.access.MultiStoreOptions;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.PauseGroup;
+import io.bowline.cli.terminal.CommandExceptionHandler;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.tables.StoreTableAdmin;
 import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
 import io.bowline.transport.TransportException;
@@ -77,6 +80,7 @@ public final class RemoveGroupCommand extends Subcommand.BrokerCommand {
     StoreTableAdmin tables = new StoreTableAdmin(logins.get(0).database("tables"));
     String whose = "group " + group + " of " + topic;
     refuseIfRunning(whose);
+    refuseIfPaused(logins.getFirst());
     List<RowSummary> found =
         StoreTableAdmin.groupTableNames().stream()
             .filter(table -> selectedTables.isEmpty() || selectedTables.contains(table))
@@ -94,6 +98,20 @@ public final class RemoveGroupCommand extends Subcommand.BrokerCommand {
       output.printToStderr("What the group has in a retry store and gap store is not removed");
     }
     return status;
+  }
+
+  /** The consumers of a paused group may have left it, and need its rows when they return. */
+  private void refuseIfPaused(StoreConnector store) {
+    try {
+      if ((selectedTables.isEmpty() || !rowRemover.hasOperatorConfirmedUnused())
+          && new PauseGroup(store.openPlacementStore()).findPause(group).isPresent()) {
+        throw new IllegalStateException(
+            "Nothing is removed: group %s is only paused. If it is retired, run bowline resume first"
+                .formatted(group));
+      }
+    } catch (UnreadableTable noPlacements) {
+      CommandExceptionHandler.logStackTrace(noPlacements); // then no pause is stored here either
+    }
   }
 
   private void refuseIfRunning(String groupDescription) {

@@ -20,16 +20,20 @@ record GroupMembershipGuard(
 
   /** Whether a consumer that is out of its group must not join yet. */
   boolean mustStayOut() {
-    return storeOutageDetector.checkStillWaiting() || brokerChangeHold.mustStayOutOfGroup(true);
+    return storeOutageDetector.checkStillWaiting()
+        || brokerChangeHold.mustStayOutOfGroup(true)
+        || brokerChangeHold.mustLeaveForPause();
   }
 
   /**
-   * Whether a member must finish its messages and leave.
+   * Whether a member must finish its messages and leave. For a pause it lets its calls end first,
+   * however long they take, since no other member waits for its lanes.
    *
    * @param hasNoMessages whether it has no message in memory
    */
-  boolean mustLeave(boolean hasNoMessages) {
-    return brokerChangeHold.mustStayOutOfGroup(hasNoMessages);
+  boolean mustLeave(boolean hasNoMessages, PollLoop loop) {
+    return brokerChangeHold.mustStayOutOfGroup(hasNoMessages)
+        || (brokerChangeHold.mustLeaveForPause() && !loop.hasRunningCalls());
   }
 
   /** Why the consumer stays out of its group, or may have to, for its health. */

@@ -257,6 +257,10 @@ final class PollLoop {
     }
   }
 
+  boolean hasRunningCalls() {
+    return AssignedLaneState.runningCount(heldMessages.allLanes()) > 0;
+  }
+
   /** Leaves to other members the messages of shared lanes that would only wait here. */
   private void limitReadAhead() {
     int running = 0;

@@ -6,6 +6,7 @@ import io.bowline.engine.machine.SteadyClock;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Connected;
+import io.bowline.transport.engine.ExpiredPositionRecovery;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -131,20 +132,18 @@ public final class ConsumerBrokerChangeHold {
       checkRunning.set(true);
       refreshHoldDecision(placementCheck);
     }
-    return mustStayOutOfGroup(true);
+    return mustStayOutOfGroup(true) || mustLeaveForPause();
   }
 
   /**
-   * Whether the consumer must be out of its group. Does not wait.
+   * Whether the consumer must be out of its group, apart from a pause. Does not wait.
    *
    * @param idle whether it has no message in memory
    */
   public boolean mustStayOutOfGroup(boolean idle) {
     startCheckIfDue();
     MembershipAction action = lastHoldDecision.action;
-    return pause.isPresent()
-        || action == MembershipAction.LEAVE
-        || (idle && action == MembershipAction.LEAVE_WHEN_IDLE);
+    return action == MembershipAction.LEAVE || (idle && action == MembershipAction.LEAVE_WHEN_IDLE);
   }
 
   /** Asks the store in the background, if its last answer is too old. */
@@ -163,9 +162,18 @@ public final class ConsumerBrokerChangeHold {
     }
   }
 
+  /**
+   * Whether the group is paused, and its members must hold no delivery. Where the broker forgets
+   * the position of a group without members, they stay, and only start no calls.
+   */
+  public boolean mustLeaveForPause() {
+    return pause.isPresent()
+        && broker.transport().capability(ExpiredPositionRecovery.class).isEmpty();
+  }
+
   /** Whether only the pause of its group keeps the consumer out. */
   public boolean isOnlyPaused() {
-    return pause.isPresent() && lastHoldDecision.action == MembershipAction.WORK;
+    return mustLeaveForPause() && lastHoldDecision.action == MembershipAction.WORK;
   }
 
   private boolean isCheckDue(TopicBrokerPlacementCheck check) {

@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -256,6 +257,36 @@ class ConsumerBrokerChangeHoldTest {
       second.deliver("a", "a1");
       ConsumerFixture.awaitAccepted(second, "a1");
     } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void aSlowCallEndsAndIsAcknowledgedBeforeAPausedConsumerLeaves() throws InterruptedException {
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch mayEnd = new CountDownLatch(1);
+    ReliableConsumer consumer =
+        new ConsumerBuilder(broker.connected().machine(machine), "orders", "billing")
+            .retry(RetryStoreFixture.attempts(3))
+            .retryStore(records, Duration.ofSeconds(5))
+            .start(_ -> {
+              begun.countDown();
+              mayEnd.await();
+            });
+    try {
+      ScriptedSubscription subscription = broker.nextSubscription();
+      subscription.deliver("a", "a1");
+      machine.runUntil("the call has begun", () -> begun.getCount() == 0);
+      pauseGroup();
+      machine.runUntil("it knows the pause", () -> isPausedWithGroup(consumer));
+      assertReadsEveryFiveSeconds();
+      assertFalse(subscription.isClosed());
+
+      mayEnd.countDown();
+      ConsumerFixture.awaitAccepted(subscription, "a1");
+      machine.runUntil("it has left", subscription::isClosed);
+    } finally {
+      mayEnd.countDown();
       machine.runUntilDone(consumer::close);
     }
   }
