@@ -73,7 +73,8 @@ final class StrandedMessageCheck {
             known ? Status.FAIL : Status.UNVERIFIABLE,
             left.describeCount() + ", and " + (known ? "no consumer" : members.why()),
             "The move cannot end before the group has finished them.",
-            "Run a consumer with the old address, or give the group up with --skip-group"));
+            "Resume the group if it is paused, run a consumer with the old address, or give the"
+                + " group up with --skip-group"));
   }
 
   /** Reports the messages that have arrived on the old broker since the move was finished. */

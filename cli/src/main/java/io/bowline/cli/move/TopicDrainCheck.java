@@ -93,7 +93,7 @@ final class TopicDrainCheck {
             findObstacleOfGroup(group, false).filter(left -> left.messages() > 0).stream()
                 .map(left ->
                     new Obstacle(
-                        "group %s of %s to finish, which has no consumer. Start one with the old address, or give the group up with --skip-group"
+                        "group %s of %s to finish, which has no consumer. Resume it if it is paused, start one with the old address, or give the group up with --skip-group"
                             .formatted(group, topic),
                         left.messages())))
         .toList();

@@ -38,7 +38,7 @@ public abstract class GroupPauseCommand extends Subcommand.StoreCommand {
     PauseGroup.Plan plan = change.plan(request);
     PauseGroup.Outcome outcome =
         changeOptions.isDryRun()
-            ? new PauseGroup.Outcome(plan.describe(), List.of(), List.of())
+            ? new PauseGroup.Outcome(plan.describe(), List.of(), List.of(), true)
             : change.apply(plan);
     output.printResult(
         CommandOutput.fields(
@@ -48,7 +48,7 @@ public abstract class GroupPauseCommand extends Subcommand.StoreCommand {
             "unconfirmedTopics", outcome.unconfirmedTopics()),
         () -> output.print(outcome.summary()));
     outcome.warnings().forEach(output::printToStderr);
-    return outcome.warnings().isEmpty() ? ExitStatus.OK : ExitStatus.INCONCLUSIVE;
+    return outcome.isInEffect() ? ExitStatus.OK : ExitStatus.INCONCLUSIVE;
   }
 
   /** {@code bowline pause}. */
@@ -61,7 +61,7 @@ public abstract class GroupPauseCommand extends Subcommand.StoreCommand {
             + " database",
         "of its inbox or version guard. It may be SQL, MongoDB or Redis.",
         "Exit status 1 if the store does not know the group, or has a pause for it already.",
-        "Exit status 4 if the pause is stored, but no consumer of some topic has confirmed it.",
+        "Exit status 4 if the pause is stored, but no consumer has confirmed it.",
         JSON_HELP,
         "",
         "  bowline pause jdbc:postgresql://db/beans beans-service --reason 'release 41 is wrong'"

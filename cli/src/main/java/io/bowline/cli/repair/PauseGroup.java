@@ -83,8 +83,10 @@ public record PauseGroup(PlacementStore store) {
    * What was done.
    *
    * @param unconfirmedTopics those of which no consumer is known to obey a new pause
+   * @param isInEffect false for a pause that no consumer has confirmed, or that has ended already
    */
-  public record Outcome(String summary, List<String> unconfirmedTopics, List<String> warnings) {}
+  public record Outcome(
+      String summary, List<String> unconfirmedTopics, List<String> warnings, boolean isInEffect) {}
 
   /** Lists the groups by name. It scans a table. */
   public List<Group> listGroups() {
@@ -158,15 +160,17 @@ public record PauseGroup(PlacementStore store) {
         .log("paused group %s: %s".formatted(group.name(), request.reason()));
     List<String> unconfirmed = new ArrayList<>(group.topics());
     Optional<String> warning = awaitConfirmations(group, pause, unconfirmed, request.maxWait());
+    boolean isInEffect = unconfirmed.size() < group.topics().size();
     String summary =
-        unconfirmed.size() == group.topics().size()
+        !isInEffect
             ? "The pause of group %s is stored for %s. %s"
             : "Group %s is paused on %s. An instance has stopped, and the others do within ten"
                 + " seconds. %s";
     return new Outcome(
         summary.formatted(group.name(), String.join(", ", group.topics()), EXCEPTIONS),
         List.copyOf(unconfirmed),
-        warning.stream().toList());
+        warning.stream().toList(),
+        isInEffect);
   }
 
   /** Removes each topic as it is confirmed, and returns a warning if some remain. */
@@ -177,6 +181,8 @@ public record PauseGroup(PlacementStore store) {
       while (true) {
         GroupPause stored = findPause(group.name()).orElse(null);
         if (stored == null || !stored.isSameOrderAs(pause)) {
+          topics.clear();
+          topics.addAll(group.topics());
           return Optional.of("Somebody has resumed the group meanwhile.");
         }
         topics.removeAll(stored.confirmedTopics());
@@ -188,7 +194,7 @@ public record PauseGroup(PlacementStore store) {
               ("No consumer of %s has confirmed the pause. If none is running, each obeys it at its"
                    + " start. One that is running goes on if it has Bowline 2.0.0, cannot reach"
                    + " this store, or uses another, such as a retry store or a gap store elsewhere."
-                   + " Look at its health.")
+                   + " Look at its health, unless the group no longer reads that topic.")
                   .formatted(String.join(", ", topics)));
         }
         Threads.pause(Machine.REAL, POLL_INTERVAL);
@@ -217,7 +223,7 @@ public record PauseGroup(PlacementStore store) {
     new Operator(request.by(), false)
         .log("resumed group %s. %s".formatted(group.name(), planned.describe()));
     return new Outcome(
-        "Group %s goes on within ten seconds.".formatted(group.name()), List.of(), List.of());
+        "Group %s goes on within ten seconds.".formatted(group.name()), List.of(), List.of(), true);
   }
 
   /** Reads by key. A pause covers all topics, so any name will do for one. */

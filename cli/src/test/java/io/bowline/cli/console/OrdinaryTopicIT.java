@@ -51,7 +51,7 @@ final class OrdinaryTopicIT {
   @ValueSource(strings = {"Kafka", "RocketMQ"})
   void itsMessagesAreNotTakenForDeadLetters(String broker) {
     String address = (broker.equals("Kafka") ? Servers.kafka() : Servers.rocketmq()).address();
-    String refusal = "Topic %s has no dead letters".formatted(topic);
+    String refusal = "Topic %s looks like an ordinary one".formatted(topic);
     try (Bowline bowline = Patience.connect(address);
         ConsoleVisit console =
             new ConsoleVisit(Map.of(), Shell.patient(address, topic, "--allow-changes"))) {
@@ -63,6 +63,9 @@ final class OrdinaryTopicIT {
       console.open("/dead-letters/causes" + ofGroup).says(refusal);
       Answer plan = console.submit("/dead-letters/discard" + ofGroup, "").says(refusal);
       assertFalse(plan.body().contains("/confirm"));
+      Shell.Result first =
+          Shell.run(Shell.patient("dead-letters", "list", address, topic, group, "--limit=1"));
+      assertTrue(first.status() == ExitStatus.OK && first.err().contains(refusal), first::toString);
       for (String action : List.of("discard", "replay")) {
         Shell.Result refused = run(action, address, topic);
         assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused::toString);

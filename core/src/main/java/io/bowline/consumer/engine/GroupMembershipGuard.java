@@ -22,7 +22,7 @@ record GroupMembershipGuard(
   boolean mustStayOut() {
     return storeOutageDetector.checkStillWaiting()
         || brokerChangeHold.mustStayOutOfGroup(true)
-        || brokerChangeHold.mustLeaveForPause();
+        || brokerChangeHold.mustNotJoinForPause();
   }
 
   /**

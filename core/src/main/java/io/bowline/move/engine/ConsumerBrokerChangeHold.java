@@ -7,6 +7,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
+import io.bowline.transport.engine.UnlimitedHolding;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -132,7 +133,7 @@ public final class ConsumerBrokerChangeHold {
       checkRunning.set(true);
       refreshHoldDecision(placementCheck);
     }
-    return mustStayOutOfGroup(true) || mustLeaveForPause();
+    return mustStayOutOfGroup(true) || mustNotJoinForPause();
   }
 
   /**
@@ -162,18 +163,23 @@ public final class ConsumerBrokerChangeHold {
     }
   }
 
-  /**
-   * Whether the group is paused, and its members must hold no delivery. Where the broker forgets
-   * the position of a group without members, they stay, and only start no calls.
-   */
+  /** Whether the group is paused, and its members cannot hold their deliveries until it goes on. */
   public boolean mustLeaveForPause() {
+    return pause.isPresent() && broker.transport().capability(UnlimitedHolding.class).isEmpty();
+  }
+
+  /**
+   * Whether the group is paused, and needs no member meanwhile. It needs one where the broker would
+   * otherwise forget its position.
+   */
+  public boolean mustNotJoinForPause() {
     return pause.isPresent()
         && broker.transport().capability(ExpiredPositionRecovery.class).isEmpty();
   }
 
   /** Whether only the pause of its group keeps the consumer out. */
   public boolean isOnlyPaused() {
-    return mustLeaveForPause() && lastHoldDecision.action == MembershipAction.WORK;
+    return mustNotJoinForPause() && lastHoldDecision.action == MembershipAction.WORK;
   }
 
   private boolean isCheckDue(TopicBrokerPlacementCheck check) {

@@ -101,17 +101,20 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterSummary toSummary(DeadLetterCauseCounter counts, DeadLetterPassResult ending) {
-    String unknown = ending.isComplete() ? scan.describeWrongName() : null;
+    String unknown = ending.isComplete() ? scan.describeUnknownGroup() : null;
     if (unknown != null) {
       throw new TransportException(Verdict.REFUSED, unknown);
     }
     String trouble = ending.failureOrWarning();
+    if (trouble == null) {
+      trouble = scan.unknownPositionWarning();
+    }
     return new DeadLetterSummary(
         counts.totalLetters(),
         counts.largestCauses(),
         ending.isComplete(),
         ending.endReason(),
-        trouble == null ? scan.unknownPositionWarning() : trouble,
+        trouble == null ? scan.describeOrdinaryTopic() : trouble,
         ending.losses());
   }
 
@@ -286,7 +289,11 @@ public final class DeadLetterOperation {
 
   private DeadLetterPassResult failIfNameIsWrong(
       DeadLetterPassResult ending, ReplayResultCollector tally) {
-    String wrong = ending.isComplete() ? scan.describeWrongName() : null;
+    String wrong =
+        ending.isComplete()
+            ? Optional.ofNullable(scan.describeOrdinaryTopic())
+                .orElseGet(scan::describeUnknownGroup)
+            : null;
     if (wrong == null) {
       return ending;
     }

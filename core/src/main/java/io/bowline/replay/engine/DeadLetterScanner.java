@@ -308,7 +308,7 @@ final class DeadLetterScanner {
     }
   }
 
-  /** Notes the group of a letter, for {@link #describeWrongName}. */
+  /** Notes what a letter says about its topic and its group. */
   void noteGroup(Received letter) {
     hasSeenRecord = true;
     isDeadLetterTopic |=
@@ -321,29 +321,29 @@ final class DeadLetterScanner {
     }
   }
 
-  /** After a complete pass: the error if the topic or the group cannot be the one that is meant. */
-  @Nullable String describeWrongName() {
-    if (!limits.requiresKnownGroup()) {
+  /**
+   * The warning if the records so far look like those of an ordinary topic, which must not be
+   * changed. Another program's dead letters have no headers of ours either, so the readers decide.
+   */
+  @Nullable String describeOrdinaryTopic() {
+    if (!hasSeenRecord || isDeadLetterTopic || !limits.requiresKnownGroup()) {
       return null;
     }
-    return hasSeenRecord && !isDeadLetterTopic ? describeOrdinaryTopic() : describeUnknownGroup();
-  }
-
-  /** Another program's dead letters have no headers of ours either, so the readers decide. */
-  private @Nullable String describeOrdinaryTopic() {
     List<String> readers =
         askUnlessRefused(() -> List.copyOf(admin.groups(request.topic())), List.of());
     if (readers.isEmpty() || readers.stream().anyMatch(ReplayGroups::isReplayGroup)) {
       return null;
     }
-    return ("Topic %s has no dead letters: no message has their headers, and the groups %s read it."
-            + " Name the dead-letter topic. If another program has written its dead letters here,"
-            + " use the command line with --join, or join()")
+    return ("Topic %s looks like an ordinary one: no message has the headers of dead letters, and"
+            + " %s read it. Name the dead-letter topic. If another program has written its dead"
+            + " letters here, use the command line with --join, or join()")
         .formatted(request.topic(), LogSafeText.formatList(readers));
   }
 
-  private @Nullable String describeUnknownGroup() {
+  /** After a complete pass: the error if neither a letter nor the broker knows the group. */
+  @Nullable String describeUnknownGroup() {
     if (groupIsKnown
+        || !limits.requiresKnownGroup()
         || isGroupKnownToBroker(request.readingGroup())
         || isGroupKnownToBroker(request.group())) {
       return null;
