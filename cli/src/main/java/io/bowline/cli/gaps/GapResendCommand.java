@@ -15,6 +15,7 @@ import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.producer.Outcome;
+import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.Resender;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,8 +141,12 @@ public final class GapResendCommand extends GapCommand {
               + " Nothing is sent. To send it again, add --again");
     }
     boolean dryRun = changeOptions.isDryRun();
-    Resender.Result result =
-        dryRun ? plan.expected() : change.apply(plan, changeOptions.operatorName());
+    Resender.Result result;
+    try {
+      result = dryRun ? plan.expected() : change.apply(plan, changeOptions.operatorName());
+    } catch (RepairRefused stale) {
+      return new Outcome(false, String.valueOf(stale.getMessage()));
+    }
     Optional<String> failure = result.describeFailure().filter(_ -> !dryRun);
     List<String> sentences = new ArrayList<>(plan.notes());
     sentences.addFirst(

@@ -2,6 +2,7 @@
 package io.bowline.cli.repair;
 
 import io.bowline.engine.Plural;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.gap.Gap;
 import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapResendHistory.Resend;
@@ -13,6 +14,7 @@ import io.bowline.repair.engine.RepairRefused;
 import io.bowline.repair.engine.ResendSelection;
 import io.bowline.repair.engine.Resender;
 import io.bowline.repair.engine.Sender;
+import io.bowline.transport.TransportException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,12 +167,21 @@ public record ResendGap(GapAccess access) {
     ResendSelection selection =
         plan.request.toAllGroups ? null : selectHarmless(gap, source, plan.ids);
     Resend begun = recordStart(gap, plan.earlier);
-    Resender.Result sent =
-        selection == null
-            ? countOnly(0, source.outbox().resendToAllGroups(gap.topic(), plan.ids, operator))
-            : toGroupOf(gap).apply(selection, new Operator(operator, false));
+    Resender.Result sent;
+    try {
+      sent =
+          selection == null
+              ? countOnly(0, source.outbox().resendToAllGroups(gap.topic(), plan.ids, operator))
+              : toGroupOf(gap).apply(selection, new Operator(operator, false));
+    } catch (UnreadableTable | TransportException beforeFirstCopy) {
+      // The rights of a resend to one group are checked, and its failed sends are not thrown.
+      if (selection == null || beforeFirstCopy instanceof TransportException) {
+        var _ = tryRecord(gap, Optional.of(begun), plan.earlier);
+      }
+      throw beforeFirstCopy;
+    }
     if (plan.coversGap && sent.confirmed() >= plan.expected.planned()) {
-      var _ = tryRecord(gap, Optional.of(begun), new Resend(begun.at(), true));
+      var _ = tryRecord(gap, Optional.of(begun), Optional.of(new Resend(begun.at(), true)));
     }
     return new Resender.Result(
         Math.max(plan.expected.planned(), sent.confirmed()),
@@ -185,7 +196,7 @@ public record ResendGap(GapAccess access) {
     long after = earlier.map(one -> one.at().toEpochMilli() + 1).orElse(0L);
     Resend begun =
         new Resend(Instant.ofEpochMilli(Math.max(after, Instant.now().toEpochMilli())), false);
-    if (!tryRecord(gap, earlier, begun)) {
+    if (!tryRecord(gap, earlier, Optional.of(begun))) {
       throw new RepairRefused(
           "Another resend of this gap has begun since the dry run, so this one sends nothing. Look"
               + " at the gap again");
@@ -193,7 +204,7 @@ public record ResendGap(GapAccess access) {
     return begun;
   }
 
-  private boolean tryRecord(Gap gap, Optional<Resend> expected, Resend next) {
+  private boolean tryRecord(Gap gap, Optional<Resend> expected, Optional<Resend> next) {
     return access
         .gapStore()
         .gaps(saved -> GapResendHistory.tryRecordResend(saved, gap, expected, next));

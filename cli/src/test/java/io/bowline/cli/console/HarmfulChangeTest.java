@@ -15,6 +15,8 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
@@ -84,6 +86,24 @@ final class HarmfulChangeTest {
     assertEquals(ExitStatus.PROBLEMS_FOUND, second.status());
     assertSays(second, "not all of it");
     assertSays(incident.run(RESEND + " --again"), "2 messages are sent again");
+  }
+
+  @Test
+  void aResendThatLackedARightCanBeRepeated() throws Exception {
+    incident.loseThreeMessages(7);
+    try (Connection connection = incident.database.getConnection();
+        Statement owner = connection.createStatement()) {
+      owner.execute("create user clerk password 'clerk'");
+      owner.execute("grant select, update, delete on schema public to clerk");
+      owner.execute("grant insert on bowline_gap_lane, bowline_gap_chain to clerk");
+    }
+    String limited = incident.store.replace("DB_CLOSE_DELAY=-1", "USER=clerk;PASSWORD=clerk");
+    String resend = "gap resend STORE beans service --all --outbox trades --all-groups";
+
+    assertSays(incident.run(resend.replace("STORE", limited)), "bowline_outbox");
+    assertEquals(0, incident.outbox.pending().rows());
+    incident.succeed(resend);
+    assertEquals(3, incident.outbox.pending().rows());
   }
 
   @Test

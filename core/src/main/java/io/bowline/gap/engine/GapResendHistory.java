@@ -75,10 +75,10 @@ public final class GapResendHistory {
    * who have seen the same history, only one may send. A chain keeps as many records as it can have
    * gaps.
    *
-   * @param next must be later than the expected one, or complete it
+   * @param next replaces the expected one; empty to leave no record of this gap
    */
   public static boolean tryRecordResend(
-      GapStore store, Gap gap, Optional<Resend> expected, Resend next) {
+      GapStore store, Gap gap, Optional<Resend> expected, Optional<Resend> next) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
       List<Absent> all = new ArrayList<>(resentRangesOfChain(claim.chains(), gap));
@@ -86,9 +86,10 @@ public final class GapResendHistory {
         return false;
       }
       all.removeIf(range -> range.from() == gap.from() && range.to() == gap.to());
-      all.add(
-          new Absent(
-              gap.from(), gap.to(), next.at.toEpochMilli(), true, next.isComplete, List.of()));
+      next.map(one ->
+              new Absent(
+                  gap.from(), gap.to(), one.at.toEpochMilli(), true, one.isComplete, List.of()))
+          .ifPresent(all::add);
       if (store.save(claim, List.of(toState(gap, all)))) {
         return true;
       }
