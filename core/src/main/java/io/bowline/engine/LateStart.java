@@ -106,10 +106,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
       } catch (RuntimeException | Error thrown) {
         lastFailure = thrown;
         if (!closing && !(thrown instanceof NotYet)) {
-          throttledLog.warn(
-              "The {} does not start, and is tried again. Logged once a minute",
-              description,
-              thrown);
+          throttledLog.warn("The {} does not start, and is tried again", description, thrown);
         }
         awaitNextAttempt(RETRY.delayAfter(attempt, Machine.REAL.random()));
       }

@@ -86,7 +86,7 @@ public final class Threads {
       String thread = Thread.currentThread().getName();
       if (THROTTLED_LOG.allows(thread + failure.getClass().getName())) {
         log.error(
-            "A periodic task of thread {} failed, and will run again. Logged at most once a minute",
+            "A periodic task of thread {} failed, and will run again" + ThrottledLog.NOTICE,
             thread,
             failure);
       }

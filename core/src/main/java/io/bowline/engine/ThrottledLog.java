@@ -13,6 +13,9 @@ import org.slf4j.LoggerFactory;
  * 256 causes; beyond that, the oldest may be logged again earlier. Thread-safe.
  */
 public final class ThrottledLog {
+  /** Ends each of its warnings. A caller that logs by itself appends it to its own format. */
+  public static final String NOTICE = " (logged at most once a minute)";
+
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MAX_CAUSES = 256;
 
@@ -38,7 +41,7 @@ public final class ThrottledLog {
   /** Logs a warning, unless one with this cause was logged within the last minute. */
   public void warnFor(String cause, String format, @Nullable Object... arguments) {
     if (allows(cause)) {
-      log.warn(format, arguments);
+      log.warn(format + NOTICE, arguments);
     }
   }
 

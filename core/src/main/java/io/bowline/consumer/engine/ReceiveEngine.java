@@ -331,7 +331,8 @@ public final class ReceiveEngine
             log,
             broken instanceof Error ? Level.ERROR : Level.WARN,
             "The subscription of group {} to {} broke; what is unsettled will come again, and"
-                + " the group is joined anew. Logged at most once a minute",
+                + " the group is joined anew"
+                + ThrottledLog.NOTICE,
             settings.group(),
             settings.topic(),
             broken);
@@ -370,7 +371,7 @@ public final class ReceiveEngine
         parts.healthMonitor().onJoinFailed(failure);
         if (shouldLog(failure)) {
           log.warn(
-              "Joining group {} of {} failed, attempt {}. Logged at most once a minute",
+              "Joining group {} of {} failed, attempt {}" + ThrottledLog.NOTICE,
               settings.group(),
               settings.topic(),
               rejoinAttempts,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine.machine;
 
+import io.bowline.engine.ThrottledLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
@@ -79,8 +80,8 @@ final class RetryingThreadStarter {
         nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
         log.warn(
             "A thread could not be started. Its task waits for another thread, and the start is"
-                + " retried. Allow the process more threads or memory. Logged at most once a"
-                + " minute",
+                + " retried. Allow the process more threads or memory"
+                + ThrottledLog.NOTICE,
             noThread);
       }
     } catch (RuntimeException | Error notLogged) {

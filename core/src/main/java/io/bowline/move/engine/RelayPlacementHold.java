@@ -129,10 +129,7 @@ final class RelayPlacementHold implements RelayBrokerChangeHold {
       check.identifyBroker();
     } catch (RuntimeException failure) {
       throttledLog.warn(
-          "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
-              + " minute",
-          outboxLabel,
-          failure);
+          "The broker of outbox {} cannot be identified; it is retried", outboxLabel, failure);
     } finally {
       requestDone.countDown();
     }

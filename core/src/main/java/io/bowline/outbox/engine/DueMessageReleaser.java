@@ -64,7 +64,7 @@ final class DueMessageReleaser {
                   + thrown.getClass().getName();
       throttledLog.warn(
           "Scheduled messages of outbox {} could not be read or released; it is retried, and"
-              + " nothing is lost. Logged at most once a minute",
+              + " nothing is lost",
           outboxLabel,
           thrown);
     }

@@ -271,8 +271,7 @@ public final class JdbcVersionGuard {
       case APPLY_PAST_HOLE -> {
         appliedPastMissingNumberCount.increment();
         throttledLog.warn(
-            "Group {}: {} was processed although numbers after {} are missing, as configured."
-                + " Logged at most once a minute",
+            "Group {}: {} was processed although numbers after {} are missing, as configured",
             group,
             check.describeMessage(),
             check.keyStateBeforeMessage().lastNumber());
@@ -304,8 +303,7 @@ public final class JdbcVersionGuard {
     throttledLog.warn(
         "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
             + " earlier version of Bowline processed that number and kept no id. If the numbers"
-            + " of the sender went back, it may be a new message: check its effect. Logged at"
-            + " most once a minute",
+            + " of the sender went back, it may be a new message: check its effect",
         group,
         messageId,
         check.describeMessage());
@@ -320,11 +318,7 @@ public final class JdbcVersionGuard {
             + messageId
             + "\") of the version guard and replay it: it is then processed once, out of order";
     throttledLog.warnFor(
-        check.verdict().name(),
-        "Group {}: message {} is refused: {}. Logged at most once a minute",
-        group,
-        messageId,
-        reason);
+        check.verdict().name(), "Group {}: message {} is refused: {}", group, messageId, reason);
     return new Unprocessable(reason);
   }
 

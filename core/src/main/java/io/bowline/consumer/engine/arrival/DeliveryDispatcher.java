@@ -177,8 +177,7 @@ public final class DeliveryDispatcher {
       }
     } else {
       throttledLog.warn(
-          "{} is a watermark that cannot be read, probably of a newer version: it is skipped."
-              + " Logged at most once a minute",
+          "{} is a watermark that cannot be read, probably of a newer version: it is skipped",
           message);
     }
     passOver(delivery, message, ProcessingOutcome.CONTROL_RECORD);

@@ -67,7 +67,7 @@ public final class WrongLaneDetector {
     throttledLog.warn(
         "{} was sent to the old lane of its key after the topic had grown to {} lanes: messages"
             + " of other producers may overtake it. Its producer {} was frozen, cannot move or is"
-            + " of an older version. Logged at most once a minute",
+            + " of an older version",
         message,
         lanes,
         LogSafeText.formatName(message.stamp().orElseThrow().source()));

@@ -215,7 +215,7 @@ public final class MultiKeyBatcher implements HandlerCallBatcher {
     throttledLog.warnFor(
         retryDescription + failure.getClass().getName(),
         "A batch of {}, the first one {}, failed: they are handled again {}, without"
-            + " using up attempts. Logged at most once a minute",
+            + " using up attempts",
         Plural.of(call.size(), "message"),
         call.firstMessage.describeForLog(),
         retryDescription,

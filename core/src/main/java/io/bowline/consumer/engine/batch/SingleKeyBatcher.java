@@ -126,7 +126,7 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
         call.size(),
         call.firstMessage.describeForLog(),
         nextStepDescription,
-        warns ? ". Logged at most once a minute" : "",
+        warns ? ThrottledLog.NOTICE : "",
         failure);
   }
 }

@@ -77,8 +77,8 @@ public final class DeadLetterCoordinator {
               log.warn(
                   "{} failed permanently, but the limit of {} parked keys is reached: it is retried"
                       + " every {}, and later messages of its key wait. Fix the cause and unpark"
-                      + " keys, or set a higher limit by parkKey(maxKeys). Logged at most once a"
-                      + " minute",
+                      + " keys, or set a higher limit by parkKey(maxKeys)"
+                      + ThrottledLog.NOTICE,
                   inFlight.describeForLog(),
                   failureComponents.parkedKeys() == null
                       ? 0
@@ -122,8 +122,8 @@ public final class DeadLetterCoordinator {
           () ->
               log.warn(
                   "{} is not acknowledged, and later messages of its key wait, since its dead"
-                      + " letter was not {}; retried in {}. Logged at most once a"
-                      + " minute",
+                      + " letter was not {}; retried in {}"
+                      + ThrottledLog.NOTICE,
                   inFlight.describeForLog(),
                   sendFailure instanceof LetterRecorder.NotRecorded
                       ? "recorded by the database of its inbox"
@@ -156,8 +156,7 @@ public final class DeadLetterCoordinator {
           failure);
     } else {
       throttledLog.warn(
-          "{} was not handled: {}. {} parked; unpark a key after the cause is fixed."
-              + " Logged at most once a minute",
+          "{} was not handled: {}. {} parked; unpark a key after the cause is fixed",
           inFlight.describeForLog(),
           failure.getMessage(),
           Plural.of(

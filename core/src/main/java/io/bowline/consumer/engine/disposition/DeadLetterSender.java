@@ -113,7 +113,7 @@ public final class DeadLetterSender {
           throttledLog.warn(
               "{} refused a dead letter, and accepted it without the stack summary and with a"
                   + " shorter reason. Allow larger messages or headers there, or send smaller"
-                  + " headers. Logged at most once a minute",
+                  + " headers",
               topic,
               refusal);
           return receipt;

@@ -152,7 +152,7 @@ public final class FailureHandler {
     long failures = throttledLog.countOccurrencesToLog(rootCauseSignature(failure));
     if (failures > 0) {
       log.warn(
-          "{} failed and is tried again in {}. {}Logged at most once a minute for each cause",
+          "{} failed and is tried again in {}. {}" + ThrottledLog.NOTICE,
           inFlight.describeForLog(),
           format(delay),
           failures == 1 ? "" : failures + " calls have failed like this since the last such line. ",
@@ -168,7 +168,8 @@ public final class FailureHandler {
     if (throttledLog.allows(OutageDetector.class.getName())) {
       log.warn(
           "{} has failed {} times by {}, and waits with its key, because this may be an outage. {}."
-              + " {}. Logged at most once a minute",
+              + " {}"
+              + ThrottledLog.NOTICE,
           inFlight.describeForLog(),
           inFlight.attempts.failedCalls(),
           CauseChain.root(failure).getClass().getName(),
@@ -246,7 +247,8 @@ public final class FailureHandler {
           () ->
               log.warn(
                   "{} is deferred without using up an attempt, and later messages of its key wait:"
-                      + " retried in {}. Logged at most once a minute. {}",
+                      + " retried in {}. {}"
+                      + ThrottledLog.NOTICE,
                   inFlight.describeForLog(),
                   format(delay),
                   LogSafeText.formatText(failure.getMessage()),

@@ -143,14 +143,14 @@ public final class OutOfTurnResender {
   private void logResend(InFlightMessage message, @Nullable Throwable failure) {
     if (failure == null && throttledLog.allows("sent")) {
       log.info(
-          "{} is out of turn, and new lanes waited for it: it was sent again for group {}. Logged"
-              + " at most once a minute",
+          "{} is out of turn, and new lanes waited for it: it was sent again for group {}"
+              + ThrottledLog.NOTICE,
           message.describeForLog(),
           group);
     } else if (failure != null) {
       throttledLog.warn(
           "{} is out of turn, and new lanes wait until group {} can send it to its topic again."
-              + " Check that the consumer may write there. Logged at most once a minute",
+              + " Check that the consumer may write there",
           message.describeForLog(),
           group,
           failure);

@@ -76,7 +76,7 @@ public final class LoadShedder {
     } else {
       throttledLog.warn(
           "{} diverts messages that can wait to {}, since the backlog is {} messages ({}). Replay"
-              + " them when it is low again. Logged at most once a minute",
+              + " them when it is low again",
           consumerName,
           parkingSender.topic(),
           view.messages().orElse(0),
@@ -102,8 +102,7 @@ public final class LoadShedder {
       return shedPredicate.test(inFlight.messageForNextAttempt());
     } catch (RuntimeException | Error broken) { // the predicate is user code
       throttledLog.warn(
-          "The function that chooses messages to divert failed on {}, which is handled. Logged at"
-              + " most once a minute",
+          "The function that chooses messages to divert failed on {}, which is handled",
           inFlight.describeForLog(),
           broken);
       return false;
@@ -121,7 +120,7 @@ public final class LoadShedder {
   void logUnconfirmedCopy(InFlightMessage inFlight, Throwable failure) {
     throttledLog.warn(
         "{} was not diverted but is handled, since its copy was not confirmed by {}, or not"
-            + " recorded by its inbox. Logged at most once a minute",
+            + " recorded by its inbox",
         inFlight.describeForLog(),
         parkingSender.topic(),
         failure);

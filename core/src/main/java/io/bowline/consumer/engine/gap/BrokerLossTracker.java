@@ -176,7 +176,7 @@ final class BrokerLossTracker {
   private void logStoreFailure(RuntimeException failure) {
     throttledLog.warn(
         "The losses of group {} of {} cannot be saved in or read from its gap store; retried"
-            + " every 10 s. Logged at most once a minute",
+            + " every 10 s",
         group,
         topic,
         failure);

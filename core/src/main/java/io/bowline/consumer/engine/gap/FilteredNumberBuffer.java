@@ -76,7 +76,7 @@ final class FilteredNumberBuffer {
       putBack(taken, nowNanos);
       throttledLog.warn(
           "Group {} of {} cannot record which messages it has filtered, so bowline reconcile may"
-              + " call them passed. Logged at most once a minute. {}",
+              + " call them passed. {}",
           any.group(),
           any.topic(),
           failure.getMessage());

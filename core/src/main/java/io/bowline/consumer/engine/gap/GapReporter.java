@@ -88,7 +88,7 @@ final class GapReporter {
     throttledLog.warn(
         "Not checked for loss: {} of the numbers {} to {} of {} had not arrived when checking"
             + " began. They may be late, or stored before the first message that this member"
-            + " received. Logged at most once a minute",
+            + " received",
         numbers.absentCount(),
         numbers.first(),
         numbers.last(),
@@ -99,8 +99,7 @@ final class GapReporter {
     meters.countUncheckedNumbers(1); // the count of absent numbers is unknown
     throttledLog.warn(
         "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
-            + " producer, whose state may have been removed after many newer runs. Logged at most"
-            + " once a minute",
+            + " producer, whose state may have been removed after many newer runs",
         run.number(),
         LogSafeText.formatText(run.chain()));
   }
@@ -111,7 +110,7 @@ final class GapReporter {
     }
     throttledLog.warn(
         "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
-            + " are dealt with. Logged at most once a minute",
+            + " are dealt with",
         dropped.gap(),
         dropped.isStillInStore() ? "The gap store still has it." : "No gap store has it either.");
   }

@@ -60,7 +60,7 @@ public final class ReceivedWatermarkRecorder {
       } catch (RuntimeException failure) {
         throttledLog.warn(
             "The log of what {} sent to {} cannot be written; the next watermark repeats the"
-                + " value. Messages are not affected. Logged at most once a minute",
+                + " value. Messages are not affected",
             LogSafeText.formatName(marks.get(0).chain().source()),
             marks.get(0).chain().topic(),
             failure);

@@ -40,7 +40,7 @@ final class StampAnomalyReporter {
         copied ? "topic" : "changed",
         "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
             + " may be processed twice. Let it give its messages ids of their own, without the"
-            + " header bowline-stamp. Logged at most once a minute",
+            + " header bowline-stamp",
         message,
         copied
             ? "was sent to another topic, like an earlier one: a program copies messages here"
@@ -52,7 +52,7 @@ final class StampAnomalyReporter {
     meters.countGarbledStamp();
     throttledLog.warn(
         "{} has a bowline header that cannot be read, of another program or a newer version: it"
-            + " is delivered without id and number. Logged at most once a minute",
+            + " is delivered without id and number",
         message);
   }
 
@@ -65,12 +65,13 @@ final class StampAnomalyReporter {
     if (kind == SequenceCheckResult.ZOMBIE && throttledLog.allows("zombie")) {
       log.warn(
           "{} is new, but comes from a producer that another one has replaced: the old producer"
-              + " should have been closed. Logged at most once a minute",
+              + " should have been closed"
+              + ThrottledLog.NOTICE,
           message);
     } else if (kind == SequenceCheckResult.OTHER_LANE) {
       throttledLog.warn(
           "{} is in another lane than its producer chose, so that its number cannot be checked: a"
-              + " program moved it. Logged at most once a minute",
+              + " program moved it",
           message);
     }
   }

@@ -544,8 +544,7 @@ public final class ConsumerHealthMonitor {
     if (now.status() == Status.STUCK && throttledLog.allows("stuck")) {
       log.warn("{} is STUCK: {}", consumerName, now.reason());
     } else if (now.status() == Status.DEGRADED && !deliveryObstacles.blockedLanes().isEmpty()) {
-      throttledLog.warn(
-          "{} is DEGRADED: {}. Logged at most once a minute", consumerName, now.reason());
+      throttledLog.warn("{} is DEGRADED: {}", consumerName, now.reason());
     } else if (now.status() != Status.STUCK && shouldLogStatusChange(now.status())) {
       log.info("{} is {} {}", consumerName, now.status(), now.reason());
     }

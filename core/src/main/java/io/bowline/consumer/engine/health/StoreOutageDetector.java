@@ -100,11 +100,7 @@ public final class StoreOutageDetector {
       } catch (RuntimeException | Error failure) { // the store may be user code
         nextProbeNanos = clock.nanos() + PROBE_RETRY_NANOS;
         if (awaitedStore == this) {
-          throttledLog.warn(
-              "{} still cannot reach its {}. Logged at most once a minute",
-              consumerName,
-              store.name(),
-              failure);
+          throttledLog.warn("{} still cannot reach its {}", consumerName, store.name(), failure);
         }
       }
     }

@@ -103,7 +103,7 @@ public final class AttemptCounter {
       throttledLog.warnFor(
           operationName,
           "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
-              + " counted. Logged at most once a minute",
+              + " counted",
           operationName,
           messages.get(0).describeForLog(),
           failure);

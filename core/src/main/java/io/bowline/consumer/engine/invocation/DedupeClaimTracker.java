@@ -252,7 +252,7 @@ public final class DedupeClaimTracker {
     throttledLog.warn(
         "{} may have been processed twice: its claim in {} expired before its handler finished,"
             + " and another member may have claimed it. Look for long pauses of this process and"
-            + " failures of the store, or increase the lease of {}. Logged at most once a minute",
+            + " failures of the store, or increase the lease of {}",
         inFlight.describeForLog(),
         store.memory(),
         store.lease());
@@ -270,7 +270,7 @@ public final class DedupeClaimTracker {
     } catch (RuntimeException | Error failure) { // user code; the claim ends by itself
       throttledLog.warn(
           "The claim of {} could not be released in {}: the message waits until the claim"
-              + " expires, within {}. Logged at most once a minute",
+              + " expires, within {}",
           inFlight.describeForLog(),
           store.memory(),
           store.lease(),
@@ -306,7 +306,7 @@ public final class DedupeClaimTracker {
     } catch (RuntimeException | Error failure) { // the store may be user code
       throttledLog.warn(
           "{} claims of group {} could not be extended in {}: messages whose handlers run longer"
-              + " than the lease of {} may be processed twice. Logged at most once a minute",
+              + " than the lease of {} may be processed twice",
           lasting.size(),
           group,
           store.memory(),

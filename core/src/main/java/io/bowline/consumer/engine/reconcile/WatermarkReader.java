@@ -107,8 +107,7 @@ final class WatermarkReader {
             .filter(read -> broker.transport().admin().spellings(topic).contains(read.topic()));
     if (watermark.isEmpty()) {
       throttledLog.warn(
-          "{} is no watermark of topic {}, and is skipped. Only relays should send there. Logged at"
-              + " most once a minute",
+          "{} is no watermark of topic {}, and is skipped. Only relays should send there",
           message,
           topic);
     }

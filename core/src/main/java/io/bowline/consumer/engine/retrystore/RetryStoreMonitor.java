@@ -108,10 +108,7 @@ public final class RetryStoreMonitor {
           new StoreFailure(
               actionDescription + " by " + failure.getClass().getName(), clock.nanos());
       warnOncePerMinute(
-          actionDescription,
-          "{} failed to {}, and tries again. Logged at most once a minute",
-          actionDescription,
-          failure);
+          actionDescription, "{} failed to {}, and tries again", actionDescription, failure);
       return false;
     }
   }
@@ -162,7 +159,7 @@ public final class RetryStoreMonitor {
             failure.getClass().getName(), before == null ? clock.nanos() : before.atNanos);
     warnOncePerMinute(
         "away",
-        "{} cannot reach its retry store: {}. Logged at most once a minute",
+        "{} cannot reach its retry store: {}",
         "messages that need it stay at the broker, and stored ones wait",
         failure);
   }

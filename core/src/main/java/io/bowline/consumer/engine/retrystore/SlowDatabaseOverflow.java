@@ -102,8 +102,7 @@ final class SlowDatabaseOverflow implements Bulkheads.Overflow {
     throttledLog.warnFor(
         wait.resource(),
         "{}, and hold up lane {} of {} in group {}. Their backlog moves to the retry store, so"
-            + " that other databases continue. Check the database, or raise the concurrency."
-            + " Logged at most once a minute",
+            + " that other databases continue. Check the database, or raise the concurrency",
         describeReason(wait),
         front.lane.lane,
         front.message.topic(),

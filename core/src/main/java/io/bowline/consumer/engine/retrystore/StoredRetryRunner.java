@@ -328,8 +328,8 @@ final class StoredRetryRunner {
     if (throttledLog.allows("unreadable")) {
       SafeLogging.run(() ->
           log.warn(
-              "Message {} of group {} cannot be read from the retry store, and its key waits."
-                  + " Logged at most once a minute",
+              "Message {} of group {} cannot be read from the retry store, and its key waits"
+                  + ThrottledLog.NOTICE,
               LogSafeText.formatName(row.content().id()),
               parts.group(),
               unreadable));

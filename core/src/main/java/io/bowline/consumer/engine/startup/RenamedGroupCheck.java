@@ -88,8 +88,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
       };
     } catch (RuntimeException failure) {
       throttledLog.warn(
-          "Whether group {} of {} is a renamed one cannot be checked; it is retried. Logged at most"
-              + " once a minute",
+          "Whether group {} of {} is a renamed one cannot be checked; it is retried",
           settings.group(),
           settings.topic(),
           failure);

@@ -143,7 +143,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
       timeToLive = answerFor(DELAY_AFTER_FAILURE, lastTimeToLive());
       throttledLog.warn(
           "The broker did not say how long topic {} keeps messages, so the records of group {} may"
-              + " expire before them. If that lasts, set remembers. Logged at most once a minute",
+              + " expire before them. If that lasts, set remembers",
           topic,
           group,
           failure);
@@ -168,7 +168,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
         throttledLog.warn(
             "The broker did not say how long topic {} keeps dead letters, so their copies stay in"
                 + " the database of group {}. If that lasts, and they are meant to expire, set"
-                + " keepsLetters. Logged at most once a minute",
+                + " keepsLetters",
             letterTopic,
             group,
             failure);

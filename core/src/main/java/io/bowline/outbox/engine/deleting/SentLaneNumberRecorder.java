@@ -104,7 +104,7 @@ public final class SentLaneNumberRecorder {
         warnOfUnrecordedNumbers(table.summary());
       }
     } else if (throttledLog.allows("numbers")) {
-      warnOfUnrecordedNumbers(failure + ". Logged at most once a minute");
+      warnOfUnrecordedNumbers(failure + ThrottledLog.NOTICE);
     }
   }
 

@@ -91,7 +91,7 @@ public final class RelayWarningLog {
               + " database may have been restored or failed over, or PostgreSQL was moved by"
               + " logical replication, and its sequences need setval: see docs/operation/outbox.md."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
-              + " duplicate. Logged at most once a minute",
+              + " duplicate",
           LogSafeText.formatName(OutboxRowAccessors.messageId(row)),
           LogSafeText.formatName(row.message().topic()),
           outbox,
@@ -104,7 +104,7 @@ public final class RelayWarningLog {
     throttledLog.warnFor(
         "send " + destination.topic(),
         "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
-            + " retried, while later messages of its key wait. Logged at most once a minute",
+            + " retried, while later messages of its key wait",
         destination,
         outbox,
         lane,
@@ -115,8 +115,7 @@ public final class RelayWarningLog {
     keyNumbersOfParkedRows.add(ParkedRowKeyNumber.of(refused.row()));
     throttledLog.warn(
         "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
-            + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
-            + " once a minute. {}",
+            + " with all later ones of its key: fix the cause, then unpark it. {}",
         LogSafeText.formatName(OutboxRowAccessors.messageId(refused.row())),
         LogSafeText.formatName(refused.row().message().topic()),
         outbox,
@@ -136,20 +135,13 @@ public final class RelayWarningLog {
   void logLaneFailure(int lane, Throwable failure) {
     recordFailure(failure);
     throttledLog.warn(
-        "Lane {} of outbox {} could not be processed; it is retried."
-            + " Logged at most once a minute",
-        lane,
-        outbox,
-        failure);
+        "Lane {} of outbox {} could not be processed; it is retried", lane, outbox, failure);
   }
 
   public void logReadFailure(Throwable failure) {
     recordFailure(failure);
     throttledLog.warn(
-        "Outbox {} cannot be read; it is retried. Check the database. Logged"
-            + " at most once a minute",
-        outbox,
-        failure);
+        "Outbox {} cannot be read; it is retried. Check the database", outbox, failure);
   }
 
   /** Records a failure for {@link OutboxRelay#health}. */

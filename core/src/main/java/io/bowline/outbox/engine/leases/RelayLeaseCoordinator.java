@@ -301,8 +301,7 @@ public final class RelayLeaseCoordinator {
       starting = false;
       throttledLog.warn(
           "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
-              + " after they expire, it sends nothing. Check the database. Logged at most once a"
-              + " minute",
+              + " after they expire, it sends nothing. Check the database",
           relayId,
           outboxLabel,
           leaseDuration.dividedBy(RENEWALS_PER_LEASE),
@@ -411,7 +410,7 @@ public final class RelayLeaseCoordinator {
             ? store.lockedLanes()
             : Optional.empty();
     if (lockedLanesProblem.isPresent()) {
-      throttledLog.warn("{}. Logged at most once a minute", lockedLanesProblem.get());
+      throttledLog.warn("{}", lockedLanesProblem.get());
     }
     lanes.stream()
         .filter(RelayLane::canRelease)

@@ -45,7 +45,7 @@ public final class AppendedKeyCounter {
           "A transaction has appended messages of more than {} keys to outbox {}, among them for"
               + " topic {}. It locks the counters of all these keys until it ends, so other"
               + " transactions that append to one of them wait or fail, and can use up the"
-              + " connection pool. Commit after about 1000 messages. Logged at most once a minute",
+              + " connection pool. Commit after about 1000 messages",
           MAX_KEYS,
           outboxName,
           LogSafeText.formatName(key.topic()));

@@ -114,7 +114,7 @@ public final class OutboxSizeLimit {
     if (isFull) {
       throttledLog.warn(
           "{} messages or more are waiting in outbox {}: check that a relay is running and the"
-              + " broker is available. Logged at most once a minute",
+              + " broker is available",
           maxPending,
           outbox);
     }

@@ -128,7 +128,7 @@ final class LaneCountUpdater {
     if (isTemporary(answer.growthReadFailure)) {
       throttledLog.warn(
           "Sends to topic {} begin without knowing whether it is growing. If so, they may overtake"
-              + " those of an earlier producer. Logged at most once a minute. {}",
+              + " those of an earlier producer. {}",
           topic.name,
           String.valueOf(answer.growthReadFailure));
     }
@@ -243,8 +243,7 @@ final class LaneCountUpdater {
       ProducerTopicState topic, LaneCountResult answer, TransportException failure) {
     throttledLog.warnFor(
         topic.name,
-        "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
-            + " most once a minute. {}",
+        "Topic {} has {} lanes, but this producer still uses {}, and tries again. {}",
         topic.name,
         answer.lanes,
         topic.laneCount(),

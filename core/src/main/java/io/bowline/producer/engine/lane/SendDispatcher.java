@@ -116,8 +116,7 @@ final class SendDispatcher {
       threads.runOnProgressThread(() -> {
         throttledLog.warnFor(
             laneId.topic() + " watermark",
-            "A watermark of lane {} of {} was not confirmed; the next one says the same."
-                + " Logged at most once a minute",
+            "A watermark of lane {} of {} was not confirmed; the next one says the same",
             laneId.lane(),
             LogSafeText.formatName(laneId.topic()),
             failure);
@@ -159,7 +158,7 @@ final class SendDispatcher {
       throttledLog.warnFor(
           laneId.topic() + " paused",
           "Lane {} of topic {} is paused, since its sends fail repeatedly. One message at a time is"
-              + " tried, and the others wait until one is confirmed. Logged at most once a minute"
+              + " tried, and the others wait until one is confirmed"
               + " for a topic. The last failure: {}",
           laneId.lane(),
           LogSafeText.formatName(laneId.topic()),
@@ -194,7 +193,7 @@ final class SendDispatcher {
           topic + " busy",
           "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
               + " broker, a key sends one message per round trip. Spread the messages over more"
-              + " keys{}. Logged at most once a minute for a topic",
+              + " keys{}",
           LogSafeText.formatName(topic),
           TimeUnit.NANOSECONDS.toMillis(waitedNanos),
           transport.keepsPipelinedOrder()

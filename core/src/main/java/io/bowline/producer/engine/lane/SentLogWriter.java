@@ -79,7 +79,7 @@ final class SentLogWriter {
     } catch (RuntimeException failure) {
       throttledLog.warn(
           "The log of what {} sent cannot be written; it is retried every {}. Messages are not"
-              + " affected. Logged at most once a minute",
+              + " affected",
           instance.source(),
           logSettings.writeInterval(),
           failure);

@@ -196,10 +196,7 @@ public final class RoutedDatabase {
 
   private void warnAndRequestRecheck(String problem) {
     requestCheck();
-    throttledLog.warn(
-        "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
-        name,
-        problem);
+    throttledLog.warn("Database {} cannot be used, so its messages wait: {}", name, problem);
   }
 
   /** Warns if the outbox of this database, which is no longer served, still has messages. */

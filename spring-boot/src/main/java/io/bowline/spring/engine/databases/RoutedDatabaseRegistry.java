@@ -215,8 +215,7 @@ public final class RoutedDatabaseRegistry
     } catch (RuntimeException failure) {
       listingFailure = Optional.of("the list of BowlineDatabases cannot be followed: " + failure);
       throttledLog.warn(
-          "The list of BowlineDatabases cannot be followed. The known databases are still served."
-              + " Logged once a minute",
+          "The list of BowlineDatabases cannot be followed. The known databases are still served",
           failure);
     }
     startDueChecks();

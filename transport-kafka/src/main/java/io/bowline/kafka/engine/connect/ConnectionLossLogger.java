@@ -24,7 +24,7 @@ public final class ConnectionLossLogger implements BrokerEvents {
     delegate.lost(connection, why);
     throttledLog.warn(
         "Lost the connection to {} for {}, reconnecting: {}. Check the network, and that the"
-            + " brokers run. Logged at most once a minute",
+            + " brokers run",
         address,
         connection,
         why);

@@ -145,7 +145,7 @@ final class AdminTls extends JdkSslContext {
     lastFailure = new HandshakeFailure(System.nanoTime(), description);
     // Checks in the background have no caller. A closed connection may be a mere restart.
     if (RocketErrorClassifier.isCertificateRejected(cause)) {
-      throttledLog.warn("{}. Logged at most once a minute", description);
+      throttledLog.warn("{}", description);
     }
   }
 }

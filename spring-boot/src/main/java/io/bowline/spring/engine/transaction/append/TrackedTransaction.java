@@ -333,8 +333,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
           sharingTopic,
           "A listener of topic {} has messages-per-transaction, and its appends lock their keys at"
               + " once, because of bowline.outbox.immediate-appends or JTA. Its transactions can"
-              + " deadlock with each other, which stalls it. Remove one of the two settings. Logged"
-              + " at most once a minute",
+              + " deadlock with each other, which stalls it. Remove one of the two settings",
           sharingTopic);
     }
   }

@@ -181,7 +181,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
           "JPA transaction {} failed, and with it the work of a JDBC transaction manager that had"
               + " to join it, such as an audit record or the release of a lock."
               + ADVICE
-              + ", with which it can commit on its own. Logged at most once a minute",
+              + ", with which it can commit on its own",
           transactionName);
     }
   }

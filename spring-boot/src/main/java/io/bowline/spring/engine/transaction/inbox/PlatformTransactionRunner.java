@@ -415,7 +415,8 @@ public final class PlatformTransactionRunner
             "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED, or with"
                 + " another transaction manager. What commits separately from the inbox's"
                 + " transaction happens again if the message is handled again. Use REQUIRED, with"
-                + " the inbox's manager. Logged at most once a minute",
+                + " the inbox's manager"
+                + ThrottledLog.NOTICE,
             new IllegalStateException("Called here"));
       }
     }

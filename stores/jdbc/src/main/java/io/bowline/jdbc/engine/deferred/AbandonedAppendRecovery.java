@@ -113,7 +113,7 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
         "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
             + " statement committed it, and its transaction has not completed. Changes that JPA"
             + " had not flushed by then may be missing. Leave the commit to the transaction"
-            + " manager. Logged at most once a minute",
+            + " manager",
         LogSafeText.formatName(message.id().orElseThrow()),
         LogSafeText.formatName(message.topic()),
         outboxName);

@@ -96,7 +96,7 @@ final class FileCompactor {
         pauseNanos = PAUSE_AFTER_FAILURE.toNanos();
         throttledLog.warn(
             "Compacting {}.mv.db failed, and is repeated in {} s: is there room on the disk? H2"
-                + " says: {}. Logged at most once a minute",
+                + " says: {}",
             file.path(),
             PAUSE_AFTER_FAILURE.toSeconds(),
             H2FileDataSource.describeFailure(failure));

@@ -473,10 +473,7 @@ public final class H2FileDataSource implements ThreadBoundDataSource, AtRisk, Au
       JdbcCalls.execute(connection, "checkpoint sync");
     } catch (SQLException failure) {
       hasLastForceFailed = true;
-      throttledLog.warn(
-          "{}. H2 says: {}. Logged at most once a minute",
-          describeFailedForce(),
-          describeFailure(failure));
+      throttledLog.warn("{}. H2 says: {}", describeFailedForce(), describeFailure(failure));
       throw failure;
     }
     hasLastForceFailed = false;

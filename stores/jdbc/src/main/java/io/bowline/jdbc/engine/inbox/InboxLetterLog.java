@@ -84,7 +84,7 @@ public final class InboxLetterLog extends RecordedLetterChanges implements Lette
       throttledLog.warn(
           "The dead letter of {} is recorded without a copy, since the database has refused its {}"
               + " bytes. If the broker loses it, only a sender that has kept it can resend it. On"
-              + " MariaDB and MySQL, raise max_allowed_packet. Logged at most once a minute",
+              + " MariaDB and MySQL, raise max_allowed_packet",
           message,
           copy.body().length,
           failure);

@@ -328,7 +328,7 @@ public final class OutboxTransactionRunner {
           outbox,
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
               + " is committed. That is correct after a rollback to a savepoint. After a caught"
-              + " deadlock it is not: let that exception propagate. Logged at most once a minute",
+              + " deadlock it is not: let that exception propagate",
           LogSafeText.formatName(message.id().orElseThrow()),
           LogSafeText.formatName(message.topic()),
           outbox);

@@ -149,7 +149,7 @@ public final class ParkedKeyRows {
     THROTTLED_LOG.warnFor(
         outboxName,
         "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
-            + " {}. Logged at most once a minute",
+            + " {}",
         LogSafeText.formatName(message.messageId),
         LogSafeText.formatName(message.topic),
         outboxName,

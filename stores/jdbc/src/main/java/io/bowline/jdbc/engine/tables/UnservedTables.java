@@ -220,7 +220,7 @@ public final class UnservedTables {
     }
     missingRelayWarnings.stream()
         .filter(throttledLog::allows)
-        .forEach(problem -> log.warn("{}. Logged once a minute", problem));
+        .forEach(problem -> log.warn("{}" + ThrottledLog.NOTICE, problem));
   }
 
   private Optional<RelayCheckResult> checkDefaultTable(Transaction transaction)

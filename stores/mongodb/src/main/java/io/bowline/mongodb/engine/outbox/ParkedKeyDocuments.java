@@ -139,9 +139,7 @@ public final class ParkedKeyDocuments {
                 row.messageId(),
                 reason))) {
       throttledLog.warn(
-          "A key of outbox {} is parked. {}. Logged at most once a minute",
-          outboxName,
-          LogSafeText.formatText(reason));
+          "A key of outbox {} is parked. {}", outboxName, LogSafeText.formatText(reason));
     }
   }
 

@@ -286,7 +286,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
         throttledLog.warnFor(
             table,
             "Expired rows of table {} could not be deleted, so it grows until a later attempt"
-                + " succeeds. Logged at most once a minute",
+                + " succeeds",
             table,
             failure);
         return StepResult.DONE;
