@@ -103,7 +103,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
         bySource.merge(
             chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
       }
-      if (account.unfinished().cardinality() + account.unverified().cardinality() > 0) {
+      if (account.unfinished().cardinality() + account.unseen().cardinality() > 0) {
         unaccounted.add(chain.lane());
       }
     });
@@ -128,15 +128,15 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
   private static SourceReport toSourceReport(
       SentChain chain, NumberRangeSet numbers, ChainReconciliation account) {
     List<Missing> missing = new ArrayList<>();
-    if (account.missing().cardinality() > 0) {
+    if (account.lost().cardinality() > 0) {
       missing.add(
           new Missing(
               chain.lane(),
               chain.epoch(),
-              account.missing().ranges(),
+              account.lost().ranges(),
               account.keysWithMissingNumbers()));
     }
-    long sent = numbers.cardinality() - account.voided().cardinality();
+    long sent = numbers.cardinality() - account.dismissed().cardinality();
     return new SourceReport(chain.source(), sent, Counts.of(account), missing);
   }
 

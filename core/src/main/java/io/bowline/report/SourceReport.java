@@ -43,11 +43,11 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
       long duplicates) {
     static Counts of(ChainReconciliation account) {
       return new Counts(
-          account.processed().cardinality(),
-          account.deadLetteredOrShed().cardinality(),
-          account.missing().cardinality(),
+          account.finished().cardinality(),
+          account.setAside().cardinality(),
+          account.lost().cardinality(),
           account.unfinished().cardinality(),
-          account.unverified().cardinality(),
+          account.unseen().cardinality(),
           account.duplicates());
     }
 

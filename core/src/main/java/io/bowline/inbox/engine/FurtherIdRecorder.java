@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.inbox.engine;
 
+import io.bowline.inbox.engine.FurtherIds.Letter;
 import io.bowline.message.Received;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The last step in which an inbox decides which messages are new: it records their {@link
@@ -38,28 +41,39 @@ public abstract class FurtherIdRecorder<X extends Exception> {
    * @throws RuntimeException {@link #unprocessable}, if it is unknown whether one has taken effect
    */
   public final List<Received> recordAndReturnNewMessages(List<Candidate> candidates) throws X {
-    List<Id> ids = new ArrayList<>();
-    for (Candidate one : candidates) {
-      one.ids.letter().ifPresent(letter -> ids.add(new Id(one.message, letter.ofGroup())));
-      if (one.isNew) {
-        one.ids.letter().ifPresent(letter -> ids.add(new Id(one.message, letter.marker())));
-        one.ids.contentId().ifPresent(content -> ids.add(new Id(one.message, content)));
-        // If the hash is known, the redelivery is refused, and this is rolled back.
-        one.ids
-            .contentId()
-            .filter(any -> HandlerCallContext.historyOf(one.message) == DeliveryHistory.REPEATED)
-            .ifPresent(
-                content -> ids.add(new Id(one.message, FurtherIds.ofRedeliveredContent(content))));
-      }
-    }
+    List<Id> ids = candidates.stream().flatMap(FurtherIdRecorder::idsToRecord).toList();
     Set<Id> inserted = new HashSet<>(ids.isEmpty() ? ids : insertAbsent(ids));
     List<Received> toHandle = new ArrayList<>();
     for (Candidate one : candidates) {
-      if (isToBeHandled(one, inserted)) {
+      // Each insert counts once, also if a batch has the same message twice.
+      Predicate<String> claimInsert = value -> inserted.remove(new Id(one.message, value));
+      boolean hasKnownContent =
+          one.isNew && one.ids.contentId().filter(claimInsert.negate()).isPresent();
+      boolean isNewLetter = one.ids.letter().map(Letter::ofGroup).filter(claimInsert).isPresent();
+      if (hasKnownContent && isInDoubt(one.message, one.ids.contentId().orElseThrow())) {
+        throw unprocessable(FurtherIds.describeDoubt(one.message));
+      }
+      if (isToBeHandled(one, isNewLetter)) {
         toHandle.add(one.message);
       }
     }
     return toHandle;
+  }
+
+  private static Stream<Id> idsToRecord(Candidate one) {
+    List<String> values = new ArrayList<>();
+    one.ids.letter().map(Letter::ofGroup).ifPresent(values::add);
+    if (one.isNew) {
+      one.ids.letter().map(Letter::marker).ifPresent(values::add);
+      one.ids.contentId().ifPresent(values::add);
+      // If the hash is known, the redelivery is refused, and this is rolled back.
+      one.ids
+          .contentId()
+          .filter(_ -> HandlerCallContext.historyOf(one.message) == DeliveryHistory.REPEATED)
+          .map(FurtherIds::ofRedeliveredContent)
+          .ifPresent(values::add);
+    }
+    return values.stream().map(value -> new Id(one.message, value));
   }
 
   private boolean isInDoubt(Received message, String knownContent) throws X {
@@ -71,19 +85,16 @@ public abstract class FurtherIdRecorder<X extends Exception> {
     };
   }
 
-  private boolean isToBeHandled(Candidate one, Set<Id> inserted) throws X {
-    String content = one.ids.contentId().orElse(null);
-    if (one.isNew
-        && content != null
-        && !inserted.remove(new Id(one.message, content))
-        && isInDoubt(one.message, content)) {
-      throw unprocessable(FurtherIds.describeDoubt(one.message));
-    }
-    FurtherIds.Letter letter = one.ids.letter().orElse(null);
-    if (letter == null) {
+  private boolean isToBeHandled(Candidate one, boolean isNewLetter) throws X {
+    Letter letter = one.ids.letter().orElse(null);
+    if (letter == null) { // an ordinary message, which its own id identifies
       return one.isNew;
     }
-    return inserted.remove(new Id(one.message, letter.ofGroup()))
-        && (one.isNew || isRecorded(new Id(one.message, letter.marker())));
+    if (!isNewLetter) { // the dead letter of this group was handled before
+      return false;
+    }
+    // With the marker, a known id is that of another group's letter. Without it, it may be this
+    // one.
+    return one.isNew || isRecorded(new Id(one.message, letter.marker()));
   }
 }

@@ -136,19 +136,19 @@ final class GroupProgress {
     if (!numbers.unfinished().contains(number) && isFiltered(chain.id, number)) {
       return NumberState.FILTERED;
     }
-    if (numbers.deadLetteredOrShed().contains(number)) {
+    if (numbers.setAside().contains(number)) {
       return NumberState.SET_ASIDE;
     }
-    if (numbers.voided().contains(number)) {
+    if (numbers.dismissed().contains(number)) {
       return NumberState.DISMISSED;
     }
-    if (numbers.processed().contains(number)) {
+    if (numbers.finished().contains(number)) {
       return NumberState.FINISHED;
     }
-    if (numbers.missing().contains(number)) {
+    if (numbers.lost().contains(number)) {
       return isDismissed.test(gapOf(chain.id, number)) ? NumberState.DISMISSED : NumberState.LOST;
     }
-    return numbers.unverified().contains(number) ? NumberState.UNSEEN : NumberState.UNFINISHED;
+    return numbers.unseen().contains(number) ? NumberState.UNSEEN : NumberState.UNFINISHED;
   }
 
   private boolean isFiltered(SentChain chain, long number) {

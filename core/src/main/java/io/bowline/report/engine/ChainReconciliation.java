@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * is in exactly one of the sets. Pure.
  */
 public record ChainReconciliation(
-    NumberRangeSet unverified,
-    NumberRangeSet voided,
-    NumberRangeSet processed,
-    NumberRangeSet deadLetteredOrShed,
-    NumberRangeSet missing,
+    NumberRangeSet unseen,
+    NumberRangeSet dismissed,
+    NumberRangeSet finished,
+    NumberRangeSet setAside,
+    NumberRangeSet lost,
     NumberRangeSet unfinished,
     long duplicates,
     List<KeyNumbers> keysWithMissingNumbers) {
@@ -34,10 +34,9 @@ public record ChainReconciliation(
       NumberRangeSet none = new NumberRangeSet();
       return new ChainReconciliation(none, none, none, none, none, sent, 0, List.of());
     }
-    NumberRangeSet unverified =
-        sent.intersect(NumberRangeSet.between(1, state.extent().base() - 1));
-    NumberRangeSet asked = sent.without(unverified);
-    NumberRangeSet voided = asked.intersect(NumberRangeSet.of(state.explained()));
+    NumberRangeSet unseen = sent.intersect(NumberRangeSet.between(1, state.extent().base() - 1));
+    NumberRangeSet asked = sent.without(unseen);
+    NumberRangeSet dismissed = asked.intersect(NumberRangeSet.of(state.explained()));
     List<Range> absent = new ArrayList<>();
     List<Range> reported = new ArrayList<>();
     List<KeyNumbers> keys = new ArrayList<>();
@@ -49,28 +48,28 @@ public record ChainReconciliation(
         keys.addAll(range.keys());
       }
     }
-    NumberRangeSet missing = asked.intersect(NumberRangeSet.of(reported));
+    NumberRangeSet lost = asked.intersect(NumberRangeSet.of(reported));
     NumberRangeSet completed =
         asked
             .intersect(completedNumbers(state))
-            .without(voided)
+            .without(dismissed)
             .without(NumberRangeSet.of(absent))
             .without(NumberRangeSet.of(state.holes()));
     NumberRangeSet setAside = completed.intersect(NumberRangeSet.of(state.counts().setAside()));
     return new ChainReconciliation(
-        unverified,
-        voided,
+        unseen,
+        dismissed,
         completed.without(setAside),
         setAside,
-        missing,
-        asked.without(voided).without(completed).without(missing),
+        lost,
+        asked.without(dismissed).without(completed).without(lost),
         state.counts().duplicates(),
         List.copyOf(keys));
   }
 
   /**
    * The numbers up to the watermark, and those above it whose bit is set in the window. The caller
-   * removes the voided and missing ones.
+   * removes the dismissed and lost ones.
    */
   private static NumberRangeSet completedNumbers(ChainState state) {
     long watermark = state.extent().watermark();

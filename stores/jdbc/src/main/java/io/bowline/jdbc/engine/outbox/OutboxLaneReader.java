@@ -126,7 +126,10 @@ public final class OutboxLaneReader {
     for (int i = 0; i < filled.size(); i++) {
       LaneRead lane = filled.get(i).laneRead();
       List<OutboxRow> rows = decodeOrPark(lane.lease(), selected.get(i), apart);
-      if (!rows.removeIf(lane::knows) || !rows.isEmpty()) {
+      // An empty list has the relay read again, which a lane with only known rows does not need.
+      boolean hasOnlyKnownRows = !rows.isEmpty() && rows.stream().allMatch(lane::knows);
+      if (!hasOnlyKnownRows) {
+        rows.removeIf(lane::knows);
         read.put(lane.lease(), rows.subList(0, Math.min(rows.size(), lane.most())));
       }
     }
