@@ -37,7 +37,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   private static final Duration ORDER_COUNTER_IDLE_TIME = Duration.ofDays(1);
 
   private static final int TABLE_SCANS_PER_IDLE_TIME = 10;
-  private static final String TABLE = "bowline_key_sequence";
+  static final String TABLE = "bowline_key_sequence";
   private static final byte[] START_OF_TABLE = {};
   private static final String COUNT_LIVE_RELAYS =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?";
@@ -59,7 +59,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
 
   private long passStartNanos;
 
-  private record KeySequenceRow(
+  record KeySequenceRow(
       byte[] rowKey, String topic, String keyName, Duration idleTime, String source) {
     byte[] keyDigest() {
       return OutboxMessages.keyDigest(topic, keyName);
@@ -126,16 +126,20 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   }
 
   /** The fraction of all hashes that precede this one. */
-  private static double fractionOfHashesBefore(byte[] hash) {
+  static double fractionOfHashesBefore(byte[] hash) {
     return hash.length == 0 ? 0 : Integer.toUnsignedLong(ByteBuffer.wrap(hash).getInt()) / 0x1p32;
   }
 
-  private PageResult purgePage(Transaction transaction) throws SQLException {
+  static List<KeySequenceRow> readPage(Transaction transaction, byte[] afterKey, int rows)
+      throws SQLException {
     transaction.forceIndexes();
     String next = selectSequencesSql(transaction.dialect(), "> ?");
+    return transaction.queryWithLimit(next, IdleKeySequencePurge::readRow, afterKey, rows);
+  }
+
+  private PageResult purgePage(Transaction transaction) throws SQLException {
     List<KeySequenceRow> page =
-        transaction.queryWithLimit(
-            next, IdleKeySequencePurge::readRow, lastReadKey, ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
+        readPage(transaction, lastReadKey, ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
     int deleted =
         deleteIfStillIdle(
             transaction, page.stream().filter(this::isIdle).map(KeySequenceRow::rowKey).toList());
