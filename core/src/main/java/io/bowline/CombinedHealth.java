@@ -54,7 +54,7 @@ final class CombinedHealth {
         parts.stream()
             .flatMap(part -> part.reasons.stream().map(reason -> part.name + ": " + reason))
             .toList();
-    return new Health(parts.get(0).status, reasons);
+    return new Health(parts.getFirst().status, reasons);
   }
 
   private static Part partOf(ReliableConsumer consumer) {

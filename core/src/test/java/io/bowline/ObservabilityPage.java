@@ -40,7 +40,7 @@ final class ObservabilityPage {
       String usualUnit = cells[2].endsWith("timer") ? "seconds" : "";
       for (int i = 0; i < names.size(); i++) {
         String unit = type.size() > 1 ? type.get(i + 1) : usualUnit;
-        meters.add(names.get(i) + " " + type.get(0) + " " + unit + " " + tags(names.get(i)));
+        meters.add(names.get(i) + " " + type.getFirst() + " " + unit + " " + tags(names.get(i)));
       }
     }
     return meters;

@@ -95,7 +95,7 @@ final class BenchmarksIT {
   void effectsAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("effects", "all");
     List<String> all = ways(printed);
-    assertEquals("plain threads, JDBC batches with deduplication", all.get(0), printed);
+    assertEquals("plain threads, JDBC batches with deduplication", all.getFirst(), printed);
     assertEquals("Bowline's inbox, across keys", all.get(3), printed);
     assertEquals(5, all.size(), printed);
   }

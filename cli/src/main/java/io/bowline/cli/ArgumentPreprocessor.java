@@ -96,7 +96,7 @@ final class ArgumentPreprocessor {
         throw unreadable(
             file,
             "line %s has a comment where the value of %s is due. Put a value that begins with # in quotes, or move the comment"
-                .formatted(comment.line(), expandedWords.get(expandedWords.size() - 1)));
+                .formatted(comment.line(), expandedWords.getLast()));
       }
     }
   }
@@ -153,7 +153,7 @@ final class ArgumentPreprocessor {
    */
   static void requireValidEncoding(ParseResult parsed) {
     List<CommandLine> commands = parsed.asCommandLineList();
-    CommandLine command = commands.get(commands.size() - 1);
+    CommandLine command = commands.getLast();
     String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
     boolean strict = !encoding.equals("UTF-8") || command.getCommand() instanceof SendCommand;
     if (strict && parsed.expandedArgs().stream().anyMatch(word -> word.indexOf('\ufffd') >= 0)) {

@@ -132,7 +132,7 @@ final class FlashSaleIT {
                   .map(found::add)
                   .orElse(false),
           consumer::backlogAdvice);
-      return found.get(0);
+      return found.getFirst();
     }
 
     void leave() {
@@ -221,7 +221,7 @@ final class FlashSaleIT {
     assertTrue(advice.text().contains("below the size of the pool"), advice::text);
     Patience.until("the listener is called", () -> !member.alerts.isEmpty());
     assertTrue(
-        Set.of(Limit.UNKNOWN, Limit.WORKERS).contains(member.alerts.get(0).advice().limit()),
+        Set.of(Limit.UNKNOWN, Limit.WORKERS).contains(member.alerts.getFirst().advice().limit()),
         member.alerts::toString);
 
     double revoked = count("lanes", "change", "revoked");
@@ -288,7 +288,7 @@ final class FlashSaleIT {
     Patience.until(
         "shedding has ended",
         () -> members.stream().allMatch(one -> one.consumer.backlogAdvice().isEmpty()));
-    members.get(0).consumer.setConcurrency(FIRST_CONCURRENCY);
+    members.getFirst().consumer.setConcurrency(FIRST_CONCURRENCY);
     while (members.size() > 1) {
       send(producer, 100);
       members.remove(1).leave();

@@ -148,7 +148,7 @@ public final class KafkaTools {
               KafkaAdminCalls.join(admin.describeTopics(List.of(topic)).allTopicNames())
                   .values()
                   .stream()
-                  .flatMap(described -> described.partitions().get(0).isr().stream())
+                  .flatMap(described -> described.partitions().getFirst().isr().stream())
                   .map(Node::id)
                   .collect(Collectors.toSet())
                   .equals(Set.of(nodes)));

@@ -113,7 +113,7 @@ final class PlantedSecretsTest {
     outbox.inTransaction(
         connection -> outbox.schedule(connection, order, Instant.now().plusSeconds(86_400)));
     Stores.parkAll(outbox, "too large");
-    parkedKey = outbox.parked(1).get(0).token();
+    parkedKey = outbox.parked(1).getFirst().token();
     Stores.miss(JdbcGapStore.in(orders.database), orders.topic, orders.billing, true);
     try (Connection connection = orders.database.getConnection();
         PreparedStatement insert =

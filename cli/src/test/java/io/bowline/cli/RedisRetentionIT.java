@@ -41,7 +41,7 @@ final class RedisRetentionIT {
         Patience.until("it is handled", isHandled::get, consumer::health);
       }
       RedisCommands<String, String> commands = client.connect().sync();
-      String key = commands.keys("bowline:dedupe:{" + topic + "*").get(0);
+      String key = commands.keys("bowline:dedupe:{" + topic + "*").getFirst();
       assertEquals(98, Duration.ofMillis(commands.pttl(key)).plusHours(12).toDays());
     }
   }

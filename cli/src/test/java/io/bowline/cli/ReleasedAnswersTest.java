@@ -129,7 +129,7 @@ final class ReleasedAnswersTest {
     run("gaps STORE beans service");
     run("gaps STORE beans nobody");
     run("outbox list STORE trades");
-    Parked parked = JdbcOutbox.in(database, "trades").parked(1).get(0);
+    Parked parked = JdbcOutbox.in(database, "trades").parked(1).getFirst();
     Map<String, String> key = Map.of("TOKEN", parked.token(), "MESSAGE", parked.messageId());
     run("outbox show STORE trades TOKEN", key);
     run("outbox drop STORE trades TOKEN MESSAGE --dry-run", key);
@@ -137,7 +137,7 @@ final class ReleasedAnswersTest {
     run("outbox park STORE trades beans user-9 --reason repair");
     run("outbox retry STORE trades --all");
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
-    outbox.unpark(outbox.parked(1).get(0).token()); // --all no longer releases what a person parked
+    outbox.unpark(outbox.parked(1).getFirst().token()); // --all no longer releases what a person parked
     run("outbox list STORE trades --limit 1");
     compare("store-answers.txt");
   }

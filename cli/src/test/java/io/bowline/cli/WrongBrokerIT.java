@@ -19,7 +19,7 @@ final class WrongBrokerIT {
 
   /** The broker has a second to say what it is; a busy one may need several calls. */
   private static void recognised(BrokerServer broker, String right, String... wrong) {
-    String host = BrokerAddress.parse(broker.address()).hosts(0).get(0);
+    String host = BrokerAddress.parse(broker.address()).hosts(0).getFirst();
     String advice = "%s is a %s port: use the address %s://%s".formatted(host, right, right, host);
     for (String scheme : wrong) {
       AtomicReference<String> said = new AtomicReference<>("");

@@ -15,7 +15,7 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
 
   @Override
   public void intercept(Invocation call) throws Exception {
-    Received message = call.messages().get(0);
+    Received message = call.messages().getFirst();
     Map<String, String> before = MDC.getCopyOfContextMap();
     try {
       headers.forEach(name -> putInMdc(name, commonHeaderValue(call.messages(), name)));
@@ -35,7 +35,7 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
   }
 
   private static @Nullable String commonHeaderValue(List<Received> messages, String header) {
-    String first = messages.get(0).headers().get(header);
+    String first = messages.getFirst().headers().get(header);
     return messages.stream().allMatch(one -> Objects.equals(first, one.headers().get(header)))
         ? first
         : null;

@@ -30,6 +30,6 @@ public final class CauseChain {
   /** The innermost cause, or the failure itself if it has none. */
   public static Throwable root(Throwable failure) {
     List<Throwable> all = of(failure);
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 }

@@ -104,7 +104,7 @@ public final class ConsumerFixture implements AutoCloseable {
     if (failures == null || failures.isEmpty()) {
       return;
     }
-    Throwable next = failures.remove(0);
+    Throwable next = failures.removeFirst();
     raise(next);
   }
 

@@ -41,7 +41,7 @@ class MissingLoggerWarningTest {
       MissingLoggerWarning.warnOnceIfNoProvider(new NOPLoggerFactory());
       MissingLoggerWarning.warnOnceIfNoProvider(new NOPLoggerFactory());
       assertEquals(1, kept.messages.size());
-      assertTrue(kept.messages.get(0).startsWith("No SLF4J provider"));
+      assertTrue(kept.messages.getFirst().startsWith("No SLF4J provider"));
     } finally {
       log.removeHandler(kept);
     }

@@ -74,6 +74,6 @@ class InMemoryGapStoreTest {
     }
     List<ChainState> kept = store.claim(LANE).chains();
     assertEquals(InMemoryGapStore.MAX_CHAINS_OF_LANE, kept.size());
-    assertEquals(1, kept.get(0).epoch());
+    assertEquals(1, kept.getFirst().epoch());
   }
 }

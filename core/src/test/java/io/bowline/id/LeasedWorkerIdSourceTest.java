@@ -196,7 +196,7 @@ class LeasedWorkerIdSourceTest {
       assertEquals(OptionalInt.of(9), SnowflakeIds.workerOf(kept.next()));
     }
     synchronized (store) {
-      assertEquals("giveBack 9", store.asked.get(store.asked.size() - 1));
+      assertEquals("giveBack 9", store.asked.getLast());
     }
   }
 

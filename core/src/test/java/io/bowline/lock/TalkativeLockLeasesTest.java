@@ -66,11 +66,11 @@ final class TalkativeLockLeasesTest {
     HeldLock lock = taken("u1");
     HeldLock later = taken("u1");
     HeldLock other = taken("u2");
-    store.isOver(store.lent.get(0));
-    store.isOver(store.lent.get(0));
+    store.isOver(store.lent.getFirst());
+    store.isOver(store.lent.getFirst());
     assertFalse(lock.isHeld());
     assertEquals(1, lost.get());
-    assertEquals(List.of(store.lent.get(0)), store.back);
+    assertEquals(List.of(store.lent.getFirst()), store.back);
     assertTrue(later.isHeld());
     assertTrue(other.isHeld());
   }
@@ -78,10 +78,10 @@ final class TalkativeLockLeasesTest {
   @Test
   void aClosedClientGetsNoMoreEventsOfItsLocks() throws InterruptedException {
     HeldLock lock = taken("u1");
-    Consumer<LockLease> reported = store.reported.get(0);
+    Consumer<LockLease> reported = store.reported.getFirst();
     locks.close();
     assertEquals(List.of(), store.reported);
-    reported.accept(store.lent.get(0));
+    reported.accept(store.lent.getFirst());
     assertFalse(lock.isHeld());
     assertEquals(0, lost.get(), "it was closed, not lost");
   }

@@ -54,7 +54,7 @@ public class EmptyOutbox implements OutboxStore {
 
   /** Answers a read of the only lane, which has these rows. */
   protected static LanePages pageOf(List<OutboxRow> rows, List<LaneSeek> lanes) {
-    LaneSeek seek = lanes.get(0);
+    LaneSeek seek = lanes.getFirst();
     List<OutboxRow> page =
         rows.stream()
             .filter(row -> row.id() >= seek.from() && !seek.read().knows(row))

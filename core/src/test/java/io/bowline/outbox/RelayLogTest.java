@@ -161,6 +161,6 @@ final class RelayLogTest {
     start(new OneRow());
 
     assertLoggedWithLabel("The relay sends nothing, because");
-    assertEquals(NAME, placements.readAll().get(0).owner().name());
+    assertEquals(NAME, placements.readAll().getFirst().owner().name());
   }
 }

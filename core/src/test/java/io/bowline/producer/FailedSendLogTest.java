@@ -44,7 +44,7 @@ final class FailedSendLogTest {
     try (ReliableProducer producer = builder.open()) {
       var _ = producer.send(Message.to(topic + forged).key(forged).id("a" + forged));
     }
-    String logged = log.with(topic).get(0);
+    String logged = log.with(topic).getFirst();
     assertTrue(logged.contains("with key \\x0aERROR forged"), logged);
     assertFalse(logged.contains("\nERROR"), logged);
     assertFalse(logged.contains("x".repeat(2_000)), logged);

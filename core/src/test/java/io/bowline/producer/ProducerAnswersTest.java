@@ -70,7 +70,7 @@ class ProducerAnswersTest {
   }
 
   private Sent next(String text) {
-    return expect(text).get(0);
+    return expect(text).getFirst();
   }
 
   private Sent start(String text) {
@@ -363,7 +363,7 @@ class ProducerAnswersTest {
     unused = send.apply(1);
     CompletableFuture<Receipt> inFlight = send.apply(2);
     expect("a1", "a2").forEach(sent -> sent.fail(Verdict.NOT_STORED));
-    run.get(0).cancelLaterSends();
+    run.getFirst().cancelLaterSends();
     CompletableFuture<Receipt> last = send.apply(3);
 
     assertEquals(Outcome.REJECTED, outcomeOf(last));

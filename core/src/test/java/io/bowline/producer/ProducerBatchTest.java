@@ -73,7 +73,7 @@ class ProducerBatchTest {
         result.results().stream().map(SendResult::messageId).toList());
     assertFalse(result.allConfirmed());
     assertEquals(List.of(result.results().get(1)), result.unconfirmed());
-    assertEquals("id-1", result.unconfirmed().get(0).failure().orElseThrow().messageId());
+    assertEquals("id-1", result.unconfirmed().getFirst().failure().orElseThrow().messageId());
     assertEquals("id-0", result.results().get(0).receipt().orElseThrow().messageId());
   }
 

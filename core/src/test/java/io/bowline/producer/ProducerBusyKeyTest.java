@@ -37,7 +37,7 @@ class ProducerBusyKeyTest {
   void aBusyKeyIsCountedAndLoggedOnceWithTheRemedy() {
     List<String> warnings = warnings("busy-key", 1);
     assertEquals(1, warnings.size(), warnings::toString);
-    assertTrue(warnings.get(0).contains("Order.PIPELINED"), warnings::toString);
+    assertTrue(warnings.getFirst().contains("Order.PIPELINED"), warnings::toString);
     assertEquals(299, fixture.count("key.waits"));
   }
 

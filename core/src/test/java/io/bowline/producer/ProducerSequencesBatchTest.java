@@ -33,7 +33,7 @@ class ProducerSequencesBatchTest extends SequencedProducers {
     assertTrue(batch.join().allConfirmed());
     assertEquals(1, sequences.calls.size());
     assertEquals(
-        List.of("a", "b", "a"), sequences.calls.get(0).stream().map(key -> key.key()).toList());
+        List.of("a", "b", "a"), sequences.calls.getFirst().stream().map(key -> key.key()).toList());
     assertEquals(new KeyNumber(3, 0, false), sent(producer, "a"));
   }
 

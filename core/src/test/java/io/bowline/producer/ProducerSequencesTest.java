@@ -132,7 +132,7 @@ class ProducerSequencesTest extends SequencedProducers {
   @Test
   void theStoreIsGivenWhatIsLeftOfTheTimeThatSendMayTake() throws InterruptedException {
     assertEquals(1, sent(producer, "a").sequence());
-    Duration longest = sequences.bounds.get(0);
+    Duration longest = sequences.bounds.getFirst();
     assertTrue(longest.compareTo(ProducerBuilder.DEFAULT_MAX_BLOCK) <= 0, longest.toString());
     assertTrue(longest.compareTo(Duration.ZERO) > 0, longest.toString());
   }

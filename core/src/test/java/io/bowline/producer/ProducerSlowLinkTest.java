@@ -140,7 +140,7 @@ class ProducerSlowLinkTest {
     fixture.silent = message -> true;
     var sends = fixture.send(5_000, i -> Message.to("orders").key("k" + i % 1_000));
     assertWithin(ProducerBuilder.DEFAULT_DEADLINE, fixture.finish(sends));
-    assertEquals(Outcome.UNKNOWN, failureOf(sends.get(0)).outcome());
+    assertEquals(Outcome.UNKNOWN, failureOf(sends.getFirst()).outcome());
     assertEquals(Outcome.REJECTED, failureOf(sends.get(4_999)).outcome());
   }
 

@@ -63,7 +63,7 @@ class GapReportTest {
                 new Absent(30, 31, 0, true, true, List.of(key)),
                 new Absent(90, 90, 0, true, false, List.of())),
             new ChainState.Counts(List.of(new Range(50, 52)), 7)));
-    SourceReport shop = report().sources().get(0);
+    SourceReport shop = report().sources().getFirst();
     assertEquals(98, shop.sent(), "two numbers were voided");
     // 11 to 80 without 20, 30, 31, 40 and 41, then 82 and 83; three of them set aside
     assertEquals(new Counts(64, 3, 2, 19, 10, 7), shop.counts());
@@ -89,7 +89,7 @@ class GapReportTest {
     sent("shop", 0, 60, TEN);
     sent("shop", 0, 90, TEN.plusSeconds(1));
     completed(0, upTo("shop", 55));
-    SourceReport shop = report().sources().get(0);
+    SourceReport shop = report().sources().getFirst();
     assertEquals(40, shop.sent());
     assertEquals(new Counts(35, 0, 0, 5, 0, 0), shop.counts());
     assertFalse(report().hasMissing());
@@ -126,9 +126,9 @@ class GapReportTest {
     Extent extent = new Extent(1, 10, true);
     List<Long> onlyTheSecond = List.of(0b10L);
     completed(0, state(extent, onlyTheSecond, List.of()));
-    assertEquals(new Counts(11, 0, 0, 1, 0, 0), report().sources().get(0).counts());
+    assertEquals(new Counts(11, 0, 0, 1, 0, 0), report().sources().getFirst().counts());
     sent("shop", 0, 11, NINE.minusSeconds(1));
-    assertEquals(new Counts(1, 0, 0, 0, 0, 0), report().sources().get(0).counts());
+    assertEquals(new Counts(1, 0, 0, 0, 0, 0), report().sources().getFirst().counts());
   }
 
   private static ChainState state(Extent extent, List<Long> window, List<Absent> missing) {
@@ -144,7 +144,7 @@ class GapReportTest {
       Absent one = new Absent(lane + 3, lane + 3, 0, true, true, List.of());
       completed(lane, state(new Extent(1, 10, true), List.of(), List.of(one)));
     }
-    SourceReport shop = report().sources().get(0);
+    SourceReport shop = report().sources().getFirst();
     assertEquals(new Counts(18, 0, 2, 0, 0, 0), shop.counts());
     assertEquals(
         List.of(
@@ -156,7 +156,7 @@ class GapReportTest {
   @Test
   void chainUnknownToTheGroupIsOpen() {
     sent("shop", 0, 10, NINE);
-    assertEquals(new Counts(0, 0, 0, 10, 0, 0), report().sources().get(0).counts());
+    assertEquals(new Counts(0, 0, 0, 10, 0, 0), report().sources().getFirst().counts());
   }
 
   @Test

@@ -342,7 +342,7 @@ public final class ScriptedSubscription
 
   @Override
   public void commitLastAcceptedPromptly() {
-    commitRequests.add(accepted.get(accepted.size() - 1) + " promptly");
+    commitRequests.add(accepted.getLast() + " promptly");
   }
 
   /** What the consumer has said about the time of commits. */

@@ -232,7 +232,7 @@ final class RetryStoreFaultsIT {
       bowline.admin().ensure(TopicSpec.of(topic.name()).lanes(1).groups(topic.group()));
       topics.add(topic);
     }
-    return topics.get(0);
+    return topics.getFirst();
   }
 
   private BrokerServer.Proxied proxied() {

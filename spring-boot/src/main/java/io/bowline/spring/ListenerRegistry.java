@@ -224,7 +224,7 @@ public class ListenerRegistry implements SmartLifecycle {
       List<ListenerMethod> sharing = listener.methods();
       if (!methods.containsAll(sharing) && !Collections.disjoint(methods, sharing)) {
         throw sharing
-            .get(0)
+            .getFirst()
             .declarationError(
                 "its bean was created after the consumer of its topic and group had started with"
                     + " other methods. Let its @Bean method return its class, or remove @Lazy");

@@ -130,7 +130,7 @@ public class TransactionalOutbox {
    * @throws io.bowline.outbox.TooManyPending if too many messages wait
    */
   public String append(Message message) {
-    return append(List.of(message)).get(0);
+    return append(List.of(message)).getFirst();
   }
 
   /**
@@ -185,7 +185,7 @@ public class TransactionalOutbox {
             () ->
                 published
                     ? target.appendPublishedEvent(message)
-                    : target.append(List.of(message)).get(0));
+                    : target.append(List.of(message)).getFirst());
     if (event != null) {
       events.recordStored(writer.name(), event, message, id, published);
     }
@@ -268,7 +268,7 @@ public class TransactionalOutbox {
     Iterator<String> newIds =
         (fresh.isEmpty()
                 ? target.append(fresh)
-                : logFailureAfterEnd(fresh.get(0), () -> target.append(fresh)))
+                : logFailureAfterEnd(fresh.getFirst(), () -> target.append(fresh)))
             .iterator();
     List<String> ids = new ArrayList<>(all.size());
     for (Appending one : all) {
@@ -313,7 +313,7 @@ public class TransactionalOutbox {
    * @throws DataAccessException if the database fails
    */
   public String schedule(Message message, Instant due) {
-    return schedule(List.of(message), due).get(0);
+    return schedule(List.of(message), due).getFirst();
   }
 
   /**

@@ -63,8 +63,8 @@ final class BowlineTesterTest {
           assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
           assertEquals(
               List.of(new Placed(1), new Cancelled(3)), tester.sent(Shop.TOPIC, Event.class));
-          assertEquals("{\"amount\":1}", tester.sent(Shop.TOPIC, String.class).get(0));
-          assertEquals("anna", tester.sent(Shop.TOPIC).get(0).key().orElseThrow());
+          assertEquals("{\"amount\":1}", tester.sent(Shop.TOPIC, String.class).getFirst());
+          assertEquals("anna", tester.sent(Shop.TOPIC).getFirst().key().orElseThrow());
           tester.clear();
           assertEquals(List.of(), tester.sent(Shop.TOPIC));
         });
@@ -105,7 +105,7 @@ final class BowlineTesterTest {
     Message message = Message.to(Shop.TOPIC).header("a", "b").binaryHeader("id", id).withoutBody();
     shop.run(context -> {
       context.getBean(BowlineSender.class).send(message).join();
-      Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
+      Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).getFirst();
       assertArrayEquals(id, sent.binaryHeader("id").orElseThrow());
       assertArrayEquals(new byte[] {'b'}, sent.binaryHeader("a").orElseThrow());
       assertFalse(sent.raw().hasBody());

@@ -184,7 +184,7 @@ final class ListenerLimitsTest {
               registry.consumers("billing").stream()
                   .collect(
                       Collectors.toMap(ReliableConsumer::topic, ReliableConsumer::concurrency)));
-          assertEquals(8, registry.consumers("alone").get(0).concurrency());
+          assertEquals(8, registry.consumers("alone").getFirst().concurrency());
         });
   }
 

@@ -48,7 +48,7 @@ final class ServiceHealthAggregatorTest {
       Map<String, Object> shown = context.getBean(BowlineEndpoint.class).read();
       List<?> consumers = (List<?>) Objects.requireNonNull(shown.get("consumers"));
       assertEquals(1, consumers.size());
-      assertTrue(consumers.get(0).toString().contains("group=beans"), shown::toString);
+      assertTrue(consumers.getFirst().toString().contains("group=beans"), shown::toString);
       assertTrue(shown.containsKey("outbox"), shown::toString);
     });
   }

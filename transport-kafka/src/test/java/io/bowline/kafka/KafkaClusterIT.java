@@ -106,7 +106,7 @@ final class KafkaClusterIT {
       makeTopic(); // each load counts from 0
       Load load = new Load();
       load.awaitConfirmed(500);
-      int leader = partitions().get(0).leader().id();
+      int leader = partitions().getFirst().leader().id();
       cluster.kill(leader);
       load.awaitConfirmed(load.confirmed.size() + 500);
       cluster.start(leader);
@@ -168,7 +168,7 @@ final class KafkaClusterIT {
   @Test
   @Tag("long")
   void aTopicCreatedAgainAfterALeaderChangeIsReadByARunningMember() {
-    int leader = partitions().get(0).leader().id();
+    int leader = partitions().getFirst().leader().id();
     cluster.kill(leader);
     cluster.start(leader);
     PlainKafka.await(() -> inSync() == LANES * LocalKafkaCluster.NODES);

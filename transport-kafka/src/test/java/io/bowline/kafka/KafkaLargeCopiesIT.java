@@ -79,10 +79,10 @@ final class KafkaLargeCopiesIT {
   void aCopyThatCannotBeStoredNamesTheLimitToRaise() {
     store("none", random(10));
     deadLetter();
-    Message copy = Message.copyOf(received.get(0), topic).body(random(1_100_000));
+    Message copy = Message.copyOf(received.getFirst(), topic).body(random(1_100_000));
     try (ReliableProducer producer = bowline.producer("copier").open()) {
       var send = producer.send(copy);
-      var next = producer.send(Message.copyOf(received.get(0), topic));
+      var next = producer.send(Message.copyOf(received.getFirst(), topic));
       String why = String.valueOf(assertThrows(CompletionException.class, send::join).getMessage());
       assertTrue(why.contains("--topic " + topic + " --add-config max.message.bytes=1165536"), why);
       assertEquals("1", next.join().position());

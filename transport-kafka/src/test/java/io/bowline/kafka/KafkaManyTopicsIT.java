@@ -163,7 +163,7 @@ final class KafkaManyTopicsIT {
     write(use, Duration.ofMinutes(70));
     write(use, Duration.ZERO);
     assertEquals(Status.PASS, TopicAuditor.audit(batch, use).finding("backlog-age").status());
-    TopicAudit later = bowline.audit(List.of(use)).topics().get(0);
+    TopicAudit later = bowline.audit(List.of(use)).topics().getFirst();
     assertEquals(Status.FAIL, later.finding("backlog-age").status());
   }
 

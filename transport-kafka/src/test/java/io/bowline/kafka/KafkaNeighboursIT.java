@@ -144,10 +144,10 @@ final class KafkaNeighboursIT {
       outbox.append(
           IntStream.range(0, 15).mapToObj(i -> (i == 3 ? large : small).id("m" + i)).toList());
       Patience.until("the key is parked", () -> !outbox.parked(1).isEmpty(), relay::health);
-      assertEquals("m3", outbox.parked(1).get(0).messageId());
+      assertEquals("m3", outbox.parked(1).getFirst().messageId());
       assertEquals(before + 3, kafka.end(topic, 0));
 
-      assertTrue(outbox.drop(outbox.parked(1).get(0).token(), "m3", "test"));
+      assertTrue(outbox.drop(outbox.parked(1).getFirst().token(), "m3", "test"));
       Patience.until("the rest is sent", () -> outbox.pending().rows() == 0, relay::health);
       assertEquals(before + 14, kafka.end(topic, 0));
     }

@@ -40,7 +40,7 @@ final class KafkaOutOfReachIT {
     logger.setLevel(Level.INFO);
     logger.addAppender(appender);
     try {
-      String nowhere = "kafka://127.0.0.1:" + FreePorts.take(1).get(0) + "?client.id=nowhere";
+      String nowhere = "kafka://127.0.0.1:" + FreePorts.take(1).getFirst() + "?client.id=nowhere";
       assertThrows(
           TransportException.class,
           () -> Bowline.at(nowhere).connectTimeout(Duration.ofSeconds(3)).connect());
@@ -53,7 +53,7 @@ final class KafkaOutOfReachIT {
             .filter(event -> event.getThreadName().endsWith("nowhere"))
             .map(ILoggingEvent::getFormattedMessage)
             .toList();
-    assertTrue(lines.size() < 20, () -> lines.size() + " lines, such as " + lines.get(0));
+    assertTrue(lines.size() < 20, () -> lines.size() + " lines, such as " + lines.getFirst());
   }
 
   /** The broker first advertises a port that is then closed, and after that another one. */

@@ -266,7 +266,7 @@ final class KafkaReadingIT {
     try (Subscription subscription = subscribe()) {
       List<Delivery> got = read(subscription, 1);
       assertEquals(List.of("once"), texts(got));
-      assertTrue(subscription.accept(got.get(0)));
+      assertTrue(subscription.accept(got.getFirst()));
       subscription.poll(0, WAIT);
       PlainKafka.await(() -> {
         subscription.poll(1, WAIT);

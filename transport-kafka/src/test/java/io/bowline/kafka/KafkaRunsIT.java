@@ -92,7 +92,7 @@ final class KafkaRunsIT {
       });
 
       assertEquals(before + 3, kafka.end(topic, 0));
-      assertTrue(outbox.drop(outbox.parked(1).get(0).token(), "refused", "test"));
+      assertTrue(outbox.drop(outbox.parked(1).getFirst().token(), "refused", "test"));
       sends.forEach(CompletableFuture::join);
       awaitRows(relay, 0);
       assertEquals(10 + sends.size(), kafka.end(direct.topic(), 0));
@@ -120,7 +120,7 @@ final class KafkaRunsIT {
         awaitRows(relay, 0);
 
         List<Integer> stored = storedNumbers();
-        assertEquals(IntStream.range(stored.get(0), appended).boxed().toList(), stored);
+        assertEquals(IntStream.range(stored.getFirst(), appended).boxed().toList(), stored);
       }
     }
   }

@@ -66,9 +66,9 @@ final class KafkaTransportIT {
         plain.poll(Duration.ofMillis(100)).forEach(got::add);
         return !got.isEmpty();
       });
-      assertArrayEquals("key".getBytes(UTF_8), got.get(0).key());
-      assertArrayEquals("body".getBytes(UTF_8), got.get(0).value());
-      assertArrayEquals("v".getBytes(UTF_8), got.get(0).headers().lastHeader("h").value());
+      assertArrayEquals("key".getBytes(UTF_8), got.getFirst().key());
+      assertArrayEquals("body".getBytes(UTF_8), got.getFirst().value());
+      assertArrayEquals("v".getBytes(UTF_8), got.getFirst().headers().lastHeader("h").value());
     }
   }
 

@@ -45,7 +45,7 @@ final class KafkaUseAuditIT {
   }
 
   private TopicAudit audit(Audited use) {
-    return bowline.audit(List.of(use)).topics().get(0);
+    return bowline.audit(List.of(use)).topics().getFirst();
   }
 
   private Status status(Audited use, String check) {

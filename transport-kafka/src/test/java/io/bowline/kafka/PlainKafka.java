@@ -181,7 +181,7 @@ public final class PlainKafka implements PlainClient {
         return !got.isEmpty();
       });
     }
-    ConsumerRecord<byte[], byte[]> record = got.get(0);
+    ConsumerRecord<byte[], byte[]> record = got.getFirst();
     StringBuilder text = new StringBuilder(shown(record.key())).append(' ');
     record
         .headers()

@@ -74,7 +74,7 @@ final class ReleasedGrowthIT {
     }
     String state =
         lines
-            .get(0)
+            .getFirst()
             .replace(ReleasedGrowthWriter.TOPIC_ID, ReleasedGrowthWriter.topicId(kafka, topic));
     var commit = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0, state));
     PlainKafka.get(kafka.admin.alterConsumerGroupOffsets("bowline.grow." + topic, commit).all());

@@ -99,7 +99,7 @@ final class ReleasedKafkaCommitsIT {
           "a message is delivered",
           () -> got.addAll(subscription.poll(10, Duration.ofMillis(100))));
     }
-    return new String(got.get(0).body(), UTF_8);
+    return new String(got.getFirst().body(), UTF_8);
   }
 
   private static final class AnyLane implements LaneListener {

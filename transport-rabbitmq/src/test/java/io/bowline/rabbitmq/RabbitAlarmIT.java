@@ -179,7 +179,7 @@ final class RabbitAlarmIT {
 
   private void checkAgainstQueue(SentLedger ledger) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
-    String[] place = BrokerAddress.parse(server.address()).hosts(5672).get(0).split(":", -1);
+    String[] place = BrokerAddress.parse(server.address()).hosts(5672).getFirst().split(":", -1);
     factory.setPort(Integer.parseInt(place[1]));
     try (Connection connection = factory.newConnection();
         Channel plain = connection.createChannel()) {

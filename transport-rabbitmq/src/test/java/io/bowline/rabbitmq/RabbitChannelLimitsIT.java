@@ -132,7 +132,7 @@ final class RabbitChannelLimitsIT {
     env.management().addUser(topic, "secret", ".*");
     env.management().limitChannels(topic, channels);
     return Patience.connect(
-        "rabbitmq://%s:secret@%s".formatted(topic, env.config().address().hosts(5672).get(0)));
+        "rabbitmq://%s:secret@%s".formatted(topic, env.config().address().hosts(5672).getFirst()));
   }
 
   private ReliableConsumer start(Bowline service, String group) {

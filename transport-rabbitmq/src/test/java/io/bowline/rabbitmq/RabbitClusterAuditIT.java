@@ -22,11 +22,11 @@ final class RabbitClusterAuditIT {
   private static final String TOPIC = "audited";
 
   private static TopicAudit auditOnce(Bowline bowline, Predicate<TopicAudit> reported) {
-    TopicAudit[] last = {bowline.audit(TOPIC).topics().get(0)};
+    TopicAudit[] last = {bowline.audit(TOPIC).topics().getFirst()};
     Patience.until(
         "the audit reports it",
         () -> {
-          last[0] = bowline.audit(TOPIC).topics().get(0);
+          last[0] = bowline.audit(TOPIC).topics().getFirst();
           return reported.test(last[0]);
         },
         () -> last[0]);

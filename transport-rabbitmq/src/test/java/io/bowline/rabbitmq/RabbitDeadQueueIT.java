@@ -135,8 +135,8 @@ final class RabbitDeadQueueIT {
           other.poll(0, Duration.ofMillis(50));
           return got.addAll(reader.poll(1, Duration.ofMillis(50)));
         });
-    reader.accept(got.get(0));
-    return RabbitEnvironment.text(got.get(0));
+    reader.accept(got.getFirst());
+    return RabbitEnvironment.text(got.getFirst());
   }
 
   private static Outgoing message(String topic, int lane, String text) {

@@ -59,7 +59,7 @@ final class RabbitDefaultRetriesIT {
       send(bowline, topic, "placed");
       Patience.until(
           "the management API shows the policy",
-          () -> !bowline.audit(env.topic()).topics().get(0).finding("delivery-limit").isFine());
+          () -> !bowline.audit(env.topic()).topics().getFirst().finding("delivery-limit").isFine());
       AtomicInteger calls = new AtomicInteger();
       try (ReliableConsumer first = startFailing(bowline, topic, calls)) {
         Patience.until("it waits", () -> calls.get() >= CALLS_BEYOND_ATTEMPTS, first::health);

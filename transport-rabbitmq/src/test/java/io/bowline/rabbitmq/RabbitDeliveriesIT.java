@@ -559,7 +559,7 @@ class RabbitDeliveriesIT {
           "it is reported",
           () -> member.poll(0, Duration.ofMillis(50)).isEmpty() && !diary.losses.isEmpty());
     }
-    assertEquals(Gap.Cause.DELETION, diary.losses.get(0).cause());
+    assertEquals(Gap.Cause.DELETION, diary.losses.getFirst().cause());
   }
 
   @Test

@@ -37,7 +37,7 @@ final class RabbitIdHeaderIT {
     publish("string", LongStringHelper.asLongString(new byte[] {1, -1}));
     publish("other string", LongStringHelper.asLongString(new byte[] {1, -2}));
     publish("last", 7L);
-    String host = env.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).getFirst();
     List<String> handled = new CopyOnWriteArrayList<>();
 
     try (Bowline bowline =

@@ -70,7 +70,7 @@ final class RabbitNamedQueuesIT {
     List<String> before = env.management().topology(topic);
     String address =
         "rabbitmq://%1$s:secret@%2$s?queue.%1$s=%3$s&queue.%1$s/g=%3$s&queue.dead=%4$s"
-            .formatted(topic, env.config().address().hosts(5672).get(0), queue, dead);
+            .formatted(topic, env.config().address().hosts(5672).getFirst(), queue, dead);
     Set<String> handled = ConcurrentHashMap.newKeySet();
 
     try (CapturedLog log = CapturedLog.begin();
@@ -136,7 +136,7 @@ final class RabbitNamedQueuesIT {
       List<String> warnings =
           log.with(topic).stream().filter(line -> line.startsWith("WARN")).toList();
       assertEquals(1, warnings.size(), warnings::toString);
-      assertTrue(warnings.get(0).contains("If it has read another queue"), warnings::toString);
+      assertTrue(warnings.getFirst().contains("If it has read another queue"), warnings::toString);
     }
   }
 
@@ -169,7 +169,7 @@ final class RabbitNamedQueuesIT {
 
     try (CapturedLog log = CapturedLog.begin();
         Subscription member = transport.subscribe(spec, new Diary())) {
-      String line = log.with("existing queue " + queue).get(0);
+      String line = log.with("existing queue " + queue).getFirst();
       assertTrue(line.contains("delivery limit"), line);
       assertFalse(line.contains("across consumers") || line.contains("replication"), line);
       assertFalse(member.holdsLanesAlone());
@@ -301,7 +301,7 @@ final class RabbitNamedQueuesIT {
     env.management().addUser(topic, "secret", new Rights(own, own, own));
     String address =
         "rabbitmq://%1$s:secret@%2$s?queue.%1$s/g=%3$s"
-            .formatted(topic, env.config().address().hosts(5672).get(0), queue);
+            .formatted(topic, env.config().address().hosts(5672).getFirst(), queue);
 
     try (Bowline bowline = Patience.connect(address)) {
       ReplayReport report = bowline.replay(topic + "-dead", "g").all().run(Patience.limit());

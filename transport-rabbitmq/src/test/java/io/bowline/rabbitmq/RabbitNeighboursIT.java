@@ -291,7 +291,7 @@ final class RabbitNeighboursIT {
   }
 
   private TransportConfig configOf(String user) {
-    String host = env.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).getFirst();
     return Patience.config("rabbitmq://%s:secret@%s".formatted(user, host)).confirmTimeout(LONG);
   }
 

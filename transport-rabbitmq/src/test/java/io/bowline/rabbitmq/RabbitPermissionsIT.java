@@ -41,7 +41,7 @@ final class RabbitPermissionsIT {
 
   private Transport openAs(String user, Rights rights) {
     env.management().addUser(user, "secret", rights);
-    String host = env.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).getFirst();
     String address = "rabbitmq://%s:secret@%s".formatted(user, host);
     return env.open(Patience.config(address));
   }

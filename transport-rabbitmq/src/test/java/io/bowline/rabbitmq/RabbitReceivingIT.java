@@ -298,7 +298,7 @@ final class RabbitReceivingIT {
               return true;
             }
           });
-      assertTrue(String.valueOf(ends.get(0).getMessage()).contains("was deleted"));
+      assertTrue(String.valueOf(ends.getFirst().getMessage()).contains("was deleted"));
       assertThrows(
           TransportException.class, () -> env.transport().subscribe(spec, new Diary()).close());
     }

@@ -74,7 +74,7 @@ final class RabbitRenewalIT {
 
   @Test
   void aSecurityTokenIsRefusedAndNotShown() {
-    String host = BrokerAddress.parse(Servers.rabbitmq().address()).hosts(5672).get(0);
+    String host = BrokerAddress.parse(Servers.rabbitmq().address()).hosts(5672).getFirst();
     TransportConfig config =
         Patience.config("rabbitmq://" + host)
             .credentials(() -> Credentials.of("guest", "guest").token("hunter-2"));
@@ -160,7 +160,7 @@ final class RabbitRenewalIT {
     Path mounted = Files.copy(files.trustStore(), folder.resolve("trust.p12"));
     try (LocalRabbit server =
         LocalRabbit.startNewest(LocalRabbitSetup.plain().tls(files.server()))) {
-      int port = FreePorts.take(1).get(0);
+      int port = FreePorts.take(1).getFirst();
       // Gives the API a second listener, with the certificate of AMQP's.
       server.control(
           "eval",

@@ -56,7 +56,7 @@ final class RabbitScaleOutIT {
       members.add(new Member());
     }
     while (members.size() > expected.size()) {
-      members.remove(0).subscription.close();
+      members.removeFirst().subscription.close();
     }
     Patience.until(
         "the lanes rest in shares of " + expected,

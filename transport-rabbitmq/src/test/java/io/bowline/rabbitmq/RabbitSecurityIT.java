@@ -124,7 +124,7 @@ final class RabbitSecurityIT {
   @Test
   void aPortWithoutTlsIsRefusedAtOnce() {
     String plainPort =
-        BrokerAddress.parse(server.address()).hosts(5672).get(0).replaceAll(".*:", "");
+        BrokerAddress.parse(server.address()).hosts(5672).getFirst().replaceAll(".*:", "");
     TransportException refused = refused("amqps://127.0.0.1:" + plainPort, Map.of());
     assertTrue(reported(refused).contains("use rabbitmq://"), reported(refused));
   }
@@ -140,7 +140,7 @@ final class RabbitSecurityIT {
 
   @Test
   void credentialsRevokedUnderWayEndSendsProvenAndAreReportedOnce() {
-    String host = BrokerAddress.parse(server.address()).hosts(5672).get(0);
+    String host = BrokerAddress.parse(server.address()).hosts(5672).getFirst();
     management.addUser("leaver", SECRET, ".*");
     String address = "rabbitmq://leaver:" + SECRET + "@" + host + "?connection.name=leaver";
     TransportConfig config = Patience.config(address).confirmTimeout(Duration.ofSeconds(3));

@@ -38,11 +38,11 @@ final class RabbitUseAuditIT {
 
   /** The answers of the management API are some seconds old. */
   private TopicAudit auditOnce(Audited asked, Predicate<TopicAudit> reported) {
-    TopicAudit[] last = {bowline.audit(List.of(asked)).topics().get(0)};
+    TopicAudit[] last = {bowline.audit(List.of(asked)).topics().getFirst()};
     Patience.until(
         "the audit reports it",
         () -> {
-          last[0] = bowline.audit(List.of(asked)).topics().get(0);
+          last[0] = bowline.audit(List.of(asked)).topics().getFirst();
           return reported.test(last[0]);
         },
         () -> last[0]);

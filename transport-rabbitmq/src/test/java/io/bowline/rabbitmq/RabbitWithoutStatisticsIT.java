@@ -49,7 +49,7 @@ final class RabbitWithoutStatisticsIT {
 
   private TopicAudit createAndAudit(String topic) {
     bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups("billing"));
-    return bowline.audit(topic).topics().get(0);
+    return bowline.audit(topic).topics().getFirst();
   }
 
   private static void assertStatus(Status expected, TopicAudit audit, String check) {
@@ -143,13 +143,13 @@ final class RabbitWithoutStatisticsIT {
     try {
       Patience.until(
           "the audit reports the alarm",
-          () -> bowline.audit("alarmed").topics().get(0).finding("alarms").status() == Status.FAIL);
+          () -> bowline.audit("alarmed").topics().getFirst().finding("alarms").status() == Status.FAIL);
     } finally {
       server.control("set_vm_memory_high_watermark", "0.6");
     }
     Patience.until(
         "the alarm has ended",
-        () -> bowline.audit("alarmed").topics().get(0).finding("alarms").status() == Status.PASS);
+        () -> bowline.audit("alarmed").topics().getFirst().finding("alarms").status() == Status.PASS);
   }
 
   @Test

@@ -28,7 +28,7 @@ final class SpringAmqpMigrationIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
   private final String topic = env.topic();
   private final String queue = topic + "-billing";
-  private final String host = env.config().address().hosts(5672).get(0);
+  private final String host = env.config().address().hosts(5672).getFirst();
   private final String address = "rabbitmq://%s?queue.%s/billing=%s".formatted(host, topic, queue);
   private final CachingConnectionFactory connections = new CachingConnectionFactory();
 

@@ -28,7 +28,7 @@ final class ClassicClientJarsTest {
   @Test
   void allClassesThatTheClassicClientNamesArePresent() throws IOException {
     Set<String> named = new TreeSet<>();
-    try (ZipFile jar = new ZipFile(jars("rocketmq-client").get(0))) {
+    try (ZipFile jar = new ZipFile(jars("rocketmq-client").getFirst())) {
       for (ZipEntry entry : Collections.list(jar.entries())) {
         // The hooks for OpenTracing have an optional dependency.
         if (entry.getName().matches("(?!.*OpenTracing).*\\.class")) {

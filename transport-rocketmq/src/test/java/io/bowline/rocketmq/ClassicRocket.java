@@ -97,7 +97,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
       Patience.until("the message is indexed", () -> end(from) > offset);
       List<MessageExt> failed = from.read(offset, 1).messages();
       long timeout = Patience.limit().toMillis();
-      api().consumerSendMessageBack(master, BROKER, failed.get(0), group, 1, timeout, 16);
+      api().consumerSendMessageBack(master, BROKER, failed.getFirst(), group, 1, timeout, 16);
       from.commit(offset + 1);
     }
     Patience.until(

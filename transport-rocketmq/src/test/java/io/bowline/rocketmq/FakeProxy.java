@@ -281,7 +281,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   /** Offers the message at this offset, and polls until the member has accepted it. */
   public void deliversTo(Subscription member, int offset) {
     deliversOnce(List.of("%d 1 30000 999 0 broker-a 0 %d 4711".formatted(offset, offset)));
-    String position = Reading.receive(member, got -> !got.isEmpty()).get(0).position();
+    String position = Reading.receive(member, got -> !got.isEmpty()).getFirst().position();
     assertTrue(position.startsWith("broker-a/0@" + offset + " "), position);
   }
 
@@ -449,7 +449,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     reply(
         to,
         response
-            .setStatus(results.size() == 1 ? results.get(0) : status(Code.MULTIPLE_RESULTS))
+            .setStatus(results.size() == 1 ? results.getFirst() : status(Code.MULTIPLE_RESULTS))
             .build());
   }
 

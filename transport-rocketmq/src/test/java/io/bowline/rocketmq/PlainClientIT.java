@@ -74,7 +74,7 @@ final class PlainClientIT {
                 .build());
     try (Subscription subscription =
         transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
-      Delivery got = Reading.receive(subscription, some -> !some.isEmpty()).get(0);
+      Delivery got = Reading.receive(subscription, some -> !some.isEmpty()).getFirst();
       assertEquals("plain", Reading.text(got));
       assertEquals("user-7", got.key());
       assertEquals(Map.of("type", "Order"), got.headers());

@@ -99,8 +99,8 @@ final class PlainRocket implements PlainClient {
       while (views.isEmpty()) {
         views.addAll(consumer.receive(1, Duration.ofSeconds(30)));
       }
-      consumer.ack(views.get(0));
-      return views.get(0);
+      consumer.ack(views.getFirst());
+      return views.getFirst();
     } catch (ClientException | java.io.IOException e) {
       throw new IllegalStateException("A plain client cannot receive", e);
     }

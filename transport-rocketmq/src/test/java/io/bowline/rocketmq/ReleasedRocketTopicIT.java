@@ -129,7 +129,7 @@ final class ReleasedRocketTopicIT {
       try (Subscription subscription =
           transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
         List<Delivery> both = Reading.receive(subscription, some -> some.size() == 2);
-        Delivery before = both.get(0);
+        Delivery before = both.getFirst();
         assertEquals(List.of("", "after"), both.stream().map(Reading::text).toList());
         assertEquals("user-7", before.key());
         assertEquals(4, before.lane());

@@ -255,14 +255,14 @@ final class RocketAuditExperimentsIT {
       runWithout(group, group.master(), group::awaitConfirm);
     } else {
       assertTrue(finding.meaning().contains("while the master is down"), finding::toString);
-      runWithout(group, group.replicas().get(0), group::awaitConfirm);
+      runWithout(group, group.replicas().getFirst(), group::awaitConfirm);
     }
   }
 
   private void assertPairStopsWithoutItsReplica(RocketBrokerGroup group) {
     runWithout(
         group,
-        group.replicas().get(0),
+        group.replicas().getFirst(),
         () -> {
           assertEquals(List.of(), group.audit().critical());
           assertFalse(Patience.holdsWithin(OBSERVATION, () -> group.send(1)));
@@ -365,7 +365,7 @@ final class RocketAuditExperimentsIT {
     awaitInSyncCount(group, 2);
     group.awaitTopicOnAllMembers();
     Member master = group.master();
-    Member replica = group.replicas().get(0);
+    Member replica = group.replicas().getFirst();
     group.kill(replica);
     awaitInSyncCount(group, 1);
     long end = sendConfirmed(group, 1);

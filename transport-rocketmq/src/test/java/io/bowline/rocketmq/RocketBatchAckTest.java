@@ -86,7 +86,7 @@ final class RocketBatchAckTest {
   void oneRequestAcknowledgesAWholeBatchInOrder() {
     accept(3, 1, 0, 2);
     assertEquals(List.of(HANDLES), requestedInAll(1));
-    AckMessageRequest request = fake.acknowledgements().get(0);
+    AckMessageRequest request = fake.acknowledgements().getFirst();
     assertEquals("group", request.getGroup().getName());
     assertEquals("topic", request.getTopic().getName());
   }

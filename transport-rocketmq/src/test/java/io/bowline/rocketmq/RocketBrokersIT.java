@@ -92,7 +92,7 @@ final class RocketBrokersIT {
               "a message is stored at the other broker",
               () -> IntStream.range(0, LANES).anyMatch(this::isStored));
           List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
-          assertEquals("hello", Reading.text(got.get(0)));
+          assertEquals("hello", Reading.text(got.getFirst()));
         }
         replica.kill();
       }

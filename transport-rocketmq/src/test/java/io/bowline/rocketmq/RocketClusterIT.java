@@ -165,7 +165,7 @@ final class RocketClusterIT {
       Patience.until("it has arrived", () -> held.addAll(member.poll(1, Duration.ofMillis(200))));
       cluster.killProxy();
       cluster.start();
-      assertTrue(member.accept(held.get(0)));
+      assertTrue(member.accept(held.getFirst()));
       Patience.until(
           "it is acknowledged",
           () ->

@@ -47,7 +47,7 @@ final class RocketControllerAuditIT {
   }
 
   private static Finding uncleanElection() {
-    return bowline.audit(TOPIC).topics().get(0).finding("unclean-election");
+    return bowline.audit(TOPIC).topics().getFirst().finding("unclean-election");
   }
 
   @Test

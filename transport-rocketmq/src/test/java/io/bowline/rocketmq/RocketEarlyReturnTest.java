@@ -77,7 +77,7 @@ final class RocketEarlyReturnTest {
     fake.deliversOnce(List.of(handle));
     List<Delivery> got = new ArrayList<>();
     Patience.until("a message arrives", () -> got.addAll(member.poll(1, Duration.ofMillis(20))));
-    return got.get(0);
+    return got.getFirst();
   }
 
   private static void suspendUntilAnotherBatchIsReturned(FakeProxy fake, Subscription member) {

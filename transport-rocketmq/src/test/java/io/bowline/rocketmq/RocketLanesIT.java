@@ -241,7 +241,7 @@ final class RocketLanesIT {
         .join();
     try (Subscription member = subscribe(transport, 10)) {
       acceptUntil(member, lane -> 100, () -> !got.isEmpty());
-      assertEquals("keynamevaluebody".length(), got.get(0).size());
+      assertEquals("keynamevaluebody".length(), got.getFirst().size());
     }
   }
 }

@@ -88,7 +88,7 @@ final class RocketMastersTest {
       assertEquals(ofFirst, confirmedLanes(transport));
       assertEquals(before + ofFirst.size(), fake.sends().size());
       assertTrue(
-          events.get(0).startsWith("lost masters: the masters [broker-b]"), events::toString);
+          events.getFirst().startsWith("lost masters: the masters [broker-b]"), events::toString);
       fake.hasMasters("broker-a", "broker-b");
       Patience.until("the report ends without a send", () -> events.contains("restored masters"));
       Patience.until("all lanes are sent", () -> confirmedLanes(transport).equals(LANES));

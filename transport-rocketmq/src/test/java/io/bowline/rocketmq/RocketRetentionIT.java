@@ -84,7 +84,7 @@ final class RocketRetentionIT {
       Reading.receive(member, some -> some.size() >= left);
     }
     assertEquals(1, losses.all.size(), losses.all::toString);
-    return losses.all.get(0);
+    return losses.all.getFirst();
   }
 
   private static SubscriptionSpec spec(String group) {

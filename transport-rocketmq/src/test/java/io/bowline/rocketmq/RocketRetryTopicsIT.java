@@ -120,7 +120,7 @@ final class RocketRetryTopicsIT {
     try (Subscription member = subscribe(topic)) {
       List<Delivery> got = Reading.receive(member, some -> some.size() >= MANY);
       assertEquals(IntStream.range(0, MANY).mapToObj(i -> "m" + i).toList(), texts(got));
-      assertEquals(2, got.get(0).attempt());
+      assertEquals(2, got.getFirst().attempt());
       assertFalse(TransportCapabilityLookup.lossFacts(member).deliversInTurns());
     }
     assertEquals(0, transport.admin().backlog(topic, group).messages());
@@ -140,11 +140,11 @@ final class RocketRetryTopicsIT {
             "UNIQ_KEY", "A1", "TAGS", "t", "KEYS", "a b", "type", "Order", "RECONSUME_TIME", "41");
     classic.send(topic, packed.toByteArray(), properties, MessageSysFlag.COMPRESSED_FLAG);
     try (Subscription member = subscribe(topic)) {
-      Delivery first = Reading.receive(member, some -> !some.isEmpty()).get(0);
+      Delivery first = Reading.receive(member, some -> !some.isEmpty()).getFirst();
       assertEquals(1, first.attempt(), "a publisher's property does not count");
       classic.retry(topic, group, 0);
 
-      Delivery retry = Reading.receive(member, some -> !some.isEmpty()).get(0);
+      Delivery retry = Reading.receive(member, some -> !some.isEmpty()).getFirst();
       assertEquals("large", Reading.text(retry));
       assertEquals(described(List.of(first)), described(List.of(retry)));
     }
@@ -158,7 +158,7 @@ final class RocketRetryTopicsIT {
         topic, group, sendClassic(topic, "a"), sendClassic(topic, "b"), sendClassic(topic, "c"));
     try (Subscription first = subscribe(topic)) {
       List<Delivery> got = polled(first, 3);
-      assertTrue(first.accept(got.get(0)));
+      assertTrue(first.accept(got.getFirst()));
       assertTrue(first.accept(got.get(2)));
     }
     try (Subscription second = subscribe(topic)) {
@@ -262,7 +262,7 @@ final class RocketRetryTopicsIT {
           assertEquals(List.of(), member.poll(1, Duration.ofMillis(200)));
           return !losses.all.isEmpty();
         });
-    return losses.all.get(0);
+    return losses.all.getFirst();
   }
 
   private void awaitBacklog(Predicate<Backlog> wanted) {

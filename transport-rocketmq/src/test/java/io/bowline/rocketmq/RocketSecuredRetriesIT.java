@@ -157,7 +157,7 @@ final class RocketSecuredRetriesIT {
 
     assertEquals(MANY - deleted, receiveAsService(MANY - deleted).size());
     assertEquals(List.of(Cause.RETENTION), losses.all.stream().map(Loss::cause).toList());
-    assertEquals(deleted, losses.all.get(0).messages());
+    assertEquals(deleted, losses.all.getFirst().messages());
   }
 
   @Test
@@ -250,7 +250,7 @@ final class RocketSecuredRetriesIT {
   private static TopicOffset offsetsOf(String retryTopic) throws Exception {
     return List.copyOf(
             operator.tools.examineTopicStats(operator.master, retryTopic).getOffsetTable().values())
-        .get(0);
+        .getFirst();
   }
 
   /** As a new user with this action on the topic and these groups; Get comes with List. */

@@ -253,7 +253,7 @@ final class RocketSendsTest {
             transport.send(message("k", "healthy")).join();
             return dead.stream().allMatch(CompletableFuture::isDone);
           });
-      assertEquals(Verdict.UNKNOWN, failure(dead.get(0)));
+      assertEquals(Verdict.UNKNOWN, failure(dead.getFirst()));
       assertEquals(connections, way.connections());
       assertEquals(List.of(), List.copyOf(reported.events));
     }

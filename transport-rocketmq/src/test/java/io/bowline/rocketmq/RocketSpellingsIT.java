@@ -70,10 +70,10 @@ final class RocketSpellingsIT {
       }
     }
     assertEquals(List.of("a", "b", "c"), failed.stream().map(Received::id).toList());
-    assertEquals("b", replayed.get(0).id());
+    assertEquals("b", replayed.getFirst().id());
     assertEquals(
         failed.get(1).formerId().orElseThrow(),
-        replayed.get(0).stamp().orElseThrow().id(),
+        replayed.getFirst().stamp().orElseThrow().id(),
         "the id by which earlier versions know the message");
   }
 }

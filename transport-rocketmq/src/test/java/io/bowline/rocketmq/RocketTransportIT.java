@@ -217,7 +217,7 @@ final class RocketTransportIT {
   @Test
   void aTopicIsEnsuredWhileOneOfTwoNameServersIsDown() {
     ensure(5);
-    int closed = FreePorts.take(1).get(0);
+    int closed = FreePorts.take(1).getFirst();
     String both = "127.0.0.1:" + closed + "," + ADDRESS.query().get("namesrv");
     for (int i = 0; i < 8; i++) { // the client begins with either, at random
       try (Transport other = open(Map.of("namesrv", both))) {
@@ -271,7 +271,7 @@ final class RocketTransportIT {
     try (Transport without = openWithoutNameServer();
         Subscription subscription = subscribe(without)) {
       without.send(new Outgoing("id", topic, 63, "k", Map.of(), "x".getBytes(UTF_8))).join();
-      Delivery got = Reading.receive(subscription, some -> !some.isEmpty()).get(0);
+      Delivery got = Reading.receive(subscription, some -> !some.isEmpty()).getFirst();
       assertEquals("k", got.key());
       assertEquals(63, got.lane());
     }
@@ -314,7 +314,7 @@ final class RocketTransportIT {
         assertEquals(List.of(), at.poll(0, Duration.ofMillis(100)));
         assertEquals(List.of(), idle.poll(1, Duration.ofMillis(100)), "its lease is renewed");
       }
-      assertTrue(at.accept(held.get(0)));
+      assertTrue(at.accept(held.getFirst()));
     }
   }
 

@@ -67,7 +67,7 @@ record LowTrafficOutboxScenario(BenchmarkOptions options, PrintStream out) {
       outboxes.add(JdbcOutbox.in(route.pool, topic));
       relays.add(OutboxRelay.of(outboxes.get(i), route.bowline.producer(topic + i)).start());
     }
-    int lanes = outboxes.get(0).lanes();
+    int lanes = outboxes.getFirst().lanes();
     int share = (lanes + instances - 1) / instances;
     Patience.until(
         "the lanes are shared",
@@ -82,7 +82,7 @@ record LowTrafficOutboxScenario(BenchmarkOptions options, PrintStream out) {
       for (int i = 0; i < 100; i++) {
         appendInTransaction(outboxes.get(i % instances), topic, -1 - i);
       }
-      Patience.until("the warm-up is sent", () -> outboxes.get(0).pending().rows() == 0);
+      Patience.until("the warm-up is sent", () -> outboxes.getFirst().pending().rows() == 0);
       double busy =
           roundTripsPerSecond(
               route,

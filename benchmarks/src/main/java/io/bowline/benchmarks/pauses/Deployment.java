@@ -59,12 +59,12 @@ final class Deployment implements AutoCloseable {
   }
 
   synchronized ReplicaProcess oldest() {
-    return ready.get(0);
+    return ready.getFirst();
   }
 
   /** Gives no more orders to the oldest replica, and returns it. */
   synchronized ReplicaProcess unrouteOldest() {
-    return ready.remove(0);
+    return ready.removeFirst();
   }
 
   synchronized void route(ReplicaProcess replica) {

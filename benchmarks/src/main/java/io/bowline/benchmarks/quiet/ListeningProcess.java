@@ -49,7 +49,7 @@ final class ListeningProcess {
       throw new IllegalStateException("The service has failed; see above why");
     }
     double[] numbers =
-        Stream.of(lines.get(0).split(" ")).skip(1).mapToDouble(Double::parseDouble).toArray();
+        Stream.of(lines.getFirst().split(" ")).skip(1).mapToDouble(Double::parseDouble).toArray();
     return new Result(numbers[0], numbers[1], numbers[2]);
   }
 

@@ -18,7 +18,7 @@ public final class NoBrokerProvider implements TransportProvider {
 
   @Override
   public Transport open(TransportConfig config) {
-    boolean atOnce = config.address().hosts(1).get(0).startsWith("at-once");
+    boolean atOnce = config.address().hosts(1).getFirst().startsWith("at-once");
     return atOnce
         ? NoBrokerTransport.confirmingImmediately()
         : NoBrokerTransport.confirmingOnThread();

@@ -90,7 +90,7 @@ final class RetryStoreUpgradeIT {
     Patience.until("keys are stored", () -> stored.summary().keys() > 0, stored::summary);
     storing.close(Patience.limit());
 
-    String key = stored.waiting(1).get(0).key().orElseThrow();
+    String key = stored.waiting(1).getFirst().key().orElseThrow();
     sendRound();
     Patience.until(
         "the draining member has stored the later messages",

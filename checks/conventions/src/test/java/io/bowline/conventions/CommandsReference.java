@@ -31,7 +31,7 @@ final class CommandsReference {
           .stream()
           .filter(uses -> uses.getValue() >= COMMON_FROM)
           .map(Map.Entry::getKey)
-          .sorted(Comparator.comparing(row -> row.get(0)))
+          .sorted(Comparator.comparing(row -> row.getFirst()))
           .toList();
 
   /** By reflection, because the model is no part of the public API. */

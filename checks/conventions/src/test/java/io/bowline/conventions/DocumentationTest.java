@@ -40,7 +40,7 @@ final class DocumentationTest {
   @Test
   void goingToProductionStaysShort() {
     SourceFile page = page("docs/guides/going-to-production.md");
-    String yaml = CodeBlock.of(page).get(0).code();
+    String yaml = CodeBlock.of(page).getFirst().code();
 
     assertTrue(yaml.startsWith("spring:\n") && yaml.lines().count() <= 25, yaml);
     assertTrue(page.linesWith(Pattern.compile("^- \\[ ]")).count() <= 8, "items of the checklist");

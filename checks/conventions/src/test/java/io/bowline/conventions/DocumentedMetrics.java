@@ -67,7 +67,7 @@ final class DocumentedMetrics {
     List<String> names = row.names(0).toList();
     List<String> type = List.of(row.cells().get(1).split(" \\(|, |\\)"));
     for (int i = 0; i < names.size(); i++) {
-      register(registry, names.get(i), type.get(0), type.size() > 1 ? type.get(i + 1) : "");
+      register(registry, names.get(i), type.getFirst(), type.size() > 1 ? type.get(i + 1) : "");
     }
   }
 

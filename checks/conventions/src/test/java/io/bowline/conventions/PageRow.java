@@ -31,7 +31,7 @@ record PageRow(int line, String section, String head, List<String> cells) {
         section = line.substring(line.lastIndexOf(' ') + 1);
       }
       if (line.startsWith("|") && i > 0 && !lines.get(i - 1).startsWith("|")) {
-        head = cells(line).get(0);
+        head = cells(line).getFirst();
       } else if (line.startsWith("|") && !line.startsWith("|-")) {
         rows.add(new PageRow(i + 1, section, head, cells(line)));
       }

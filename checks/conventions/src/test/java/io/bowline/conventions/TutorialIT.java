@@ -37,7 +37,7 @@ final class TutorialIT {
   private static final Pattern QUERY =
       Pattern.compile("accounts|(grep|sql \"select|./bowline dead-letters list) .*");
 
-  private final int port = FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).getFirst();
 
   @Test
   void commandsPrintWhatThePageShows(@TempDir Path folder) throws IOException {

@@ -20,8 +20,8 @@ public final class BacklogChart {
    * sample.
    */
   static Map<String, Object> toModel(List<BacklogHistory.Sample> samples) {
-    Instant from = samples.get(0).countedAt();
-    Instant to = samples.get(samples.size() - 1).countedAt();
+    Instant from = samples.getFirst().countedAt();
+    Instant to = samples.getLast().countedAt();
     long millis = Math.max(1, Duration.between(from, to).toMillis());
     long top =
         roundUpAxisMaximum(

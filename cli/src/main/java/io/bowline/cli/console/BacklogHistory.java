@@ -46,7 +46,7 @@ record BacklogHistory(
 
   /** Whether the last count succeeded. */
   boolean hasLastCountSucceeded() {
-    return !samples.isEmpty() && !samples.get(samples.size() - 1).isFailure();
+    return !samples.isEmpty() && !samples.getLast().isFailure();
   }
 
   /**

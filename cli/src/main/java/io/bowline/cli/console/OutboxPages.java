@@ -180,7 +180,7 @@ final class OutboxPages {
   /** Names the first of some outboxes, since a tile has little room. */
   private static String describeOutboxes(List<OutboxSnapshot> outboxes) {
     return "outbox "
-        + PageFormatter.formatName(outboxes.get(0).name)
+        + PageFormatter.formatName(outboxes.getFirst().name)
         + (outboxes.size() == 1 ? "" : " and " + (outboxes.size() - 1) + " more");
   }
 

@@ -104,6 +104,6 @@ final class ProxyGuard extends ConsoleAccessGuard {
    */
   private static String singleHeaderValue(HttpExchange exchange, String header) {
     List<String> values = exchange.getRequestHeaders().getOrDefault(header, List.of());
-    return values.size() == 1 ? values.get(0) : "";
+    return values.size() == 1 ? values.getFirst() : "";
   }
 }

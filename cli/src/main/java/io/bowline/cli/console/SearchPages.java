@@ -150,7 +150,7 @@ final class SearchPages implements AutoCloseable {
           503, "%d searches are running. Cancel one, or try again later.".formatted(MAX_RUNNING));
     }
     if (runsById.size() >= MAX_KEPT) {
-      runsById.values().remove(ended.get(0));
+      runsById.values().remove(ended.getFirst());
     }
     CompletableFuture<Instant> endedAt =
         CompletableFuture.runAsync(search::run, threads)

@@ -29,7 +29,7 @@ public final class NameSpellings {
 
   /** The spelling that is shown. */
   public String usual(String name) {
-    return spellings.apply(name).get(0);
+    return spellings.apply(name).getFirst();
   }
 
   public boolean areSame(String name, String other) {

@@ -64,7 +64,7 @@ public final class DeadLetterShowCommand extends Subcommand {
                   CommandOutput.escapeControls(id)));
       return ExitStatus.PROBLEMS_FOUND;
     }
-    MessageView view = new MessageView(found.get(0), maxBodyBytes, credentials);
+    MessageView view = new MessageView(found.getFirst(), maxBodyBytes, credentials);
     if (output.isJson()) {
       output.printMessageJson(view, true);
     } else {

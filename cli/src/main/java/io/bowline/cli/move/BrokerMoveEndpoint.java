@@ -76,7 +76,7 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
   /** Returns the number of lanes of a topic; empty if the topic does not exist. */
   OptionalInt laneCount(String topic) {
     Provisioning found = admin().plan(TopicSpec.of(topic));
-    return found.parts().get(0).state() == Provisioning.Part.State.MISSING
+    return found.parts().getFirst().state() == Provisioning.Part.State.MISSING
         ? OptionalInt.empty()
         : OptionalInt.of(found.lanes());
   }

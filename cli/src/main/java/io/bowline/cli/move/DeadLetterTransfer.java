@@ -119,7 +119,7 @@ final class DeadLetterTransfer {
               }
             });
     if (!failures.isEmpty()) {
-      throw failures.get(0);
+      throw failures.getFirst();
     }
     return summary;
   }

@@ -103,7 +103,7 @@ final class ChildProcessSupervisor {
   private static List<String> commandPrefixToIgnoreCtrlC() {
     return Stream.of(
             List.of("/usr/bin/setsid"), List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh"))
-        .filter(command -> Files.isExecutable(Path.of(command.get(0))))
+        .filter(command -> Files.isExecutable(Path.of(command.getFirst())))
         .findFirst()
         .orElse(List.of());
   }

@@ -215,7 +215,7 @@ final class NextSteps {
     for (MessageVerdict verdict : MessageVerdict.values()) {
       List<JudgedMessage> listed = findings.listed(verdict);
       if (!listed.isEmpty() && listed.size() < findings.count(verdict)) {
-        String last = Instant.ofEpochMilli(listed.get(listed.size() - 1).at()).toString();
+        String last = Instant.ofEpochMilli(listed.getLast().at()).toString();
         add(
             "--json lists the first %d %s messages, while a resend covers all. To list the next, run:"
                 .formatted(listed.size(), verdict.label()),

@@ -77,7 +77,7 @@ public final class RemoveGroupCommand extends Subcommand.BrokerCommand {
       throw new WrongUsage(
           "--table is one of " + String.join(", ", StoreTableAdmin.groupTableNames()));
     }
-    StoreTableAdmin tables = new StoreTableAdmin(logins.get(0).database("tables"));
+    StoreTableAdmin tables = new StoreTableAdmin(logins.getFirst().database("tables"));
     String whose = "group " + group + " of " + topic;
     refuseIfRunning(whose);
     refuseIfPaused(logins.getFirst());

@@ -53,7 +53,7 @@ public final class CommandExceptionHandler
         || unmatched.getUnmatched().isEmpty()) {
       return Optional.empty();
     }
-    int[] typed = unmatched.getUnmatched().get(0).chars().sorted().toArray();
+    int[] typed = unmatched.getUnmatched().getFirst().chars().sorted().toArray();
     return wrong.getCommandLine().getSubcommands().keySet().stream()
         .filter(name -> Arrays.equals(typed, name.chars().sorted().toArray()))
         .findFirst();

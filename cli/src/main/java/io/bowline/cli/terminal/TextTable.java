@@ -38,7 +38,7 @@ public final class TextTable {
   public TextTable addRow(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      boolean isKey = rows.get(0).get(row.size()).equals("KEY");
+      boolean isKey = rows.getFirst().get(row.size()).equals("KEY");
       row.add(
           isKey
               ? formatKey(cell instanceof Optional<?> key ? key : Optional.of(cell))
@@ -61,7 +61,7 @@ public final class TextTable {
 
   @Override
   public String toString() {
-    int[] widths = new int[rows.get(0).size()];
+    int[] widths = new int[rows.getFirst().size()];
     for (List<String> row : rows) {
       for (int i = 0; i < row.size(); i++) {
         int length = row.get(i).length();

@@ -57,7 +57,7 @@ public record BodyExcerpt(String text, SearchText.Range match, String descriptio
 
   /** Returns the nearest index within the text that does not split a surrogate pair. */
   private static int startOfChar(String text, int index) {
-    int at = Math.max(0, Math.min(index, text.length()));
+    int at = Math.clamp(index, 0, text.length());
     return at < text.length() && Character.isLowSurrogate(text.charAt(at)) ? at - 1 : at;
   }
 }

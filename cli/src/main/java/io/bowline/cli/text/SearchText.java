@@ -98,7 +98,7 @@ public final class SearchText {
   }
 
   private Optional<Range> locate(String value) {
-    char first = foldCase(pieces.get(0).charAt(0));
+    char first = foldCase(pieces.getFirst().charAt(0));
     char firstInCapitals = Character.toUpperCase(first);
     for (int at = 0; at < value.length(); at++) {
       char next = value.charAt(at);

@@ -125,7 +125,7 @@ final class BacklogTable {
             "at",
             Instant.now().toString(),
             "topic",
-            backlogs.get(0).topic(),
+            backlogs.getFirst().topic(),
             "groups",
             backlogs.stream().map(backlog -> toJson(backlog, sinceLastOutput)).toList(),
             "unchecked",

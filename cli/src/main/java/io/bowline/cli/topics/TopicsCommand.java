@@ -113,7 +113,7 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
 
   private static int readLaneCount(BrokerAdmin admin, String topic) {
     Provisioning found = admin.plan(TopicSpec.of(topic));
-    if (found.parts().get(0).state() == Provisioning.Part.State.MISSING) {
+    if (found.parts().getFirst().state() == Provisioning.Part.State.MISSING) {
       throw new TransportException(Verdict.REFUSED, "it does not exist");
     }
     return found.lanes();

@@ -45,7 +45,7 @@ final class Browser {
 
   /** Starts the browser, which ends when the folder is closed. */
   Browser(ServerWorkspace folder) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     Map<String, String> environment = new HashMap<>(ServerWorkspace.MINIMAL_ENVIRONMENT);
     environment.put("HOME", folder.path().toString());
     environment.put("TMPDIR", folder.path().toString());

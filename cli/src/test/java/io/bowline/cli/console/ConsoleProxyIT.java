@@ -52,8 +52,8 @@ final class ConsoleProxyIT {
 
   private final InMemoryBroker broker = InMemoryBroker.named("nginx-" + UUID.randomUUID());
   private final String secret = UUID.randomUUID().toString();
-  private final int consolePort = FreePorts.take(1).get(0);
-  private final int nginxPort = FreePorts.take(1).get(0);
+  private final int consolePort = FreePorts.take(1).getFirst();
+  private final int nginxPort = FreePorts.take(1).getFirst();
 
   @Test
   void aChangeIsLoggedUnderTheNameThatNginxHasAuthenticated() throws IOException {

@@ -29,7 +29,7 @@ final class ConsoleProxyTest {
   private static final String REPLAY = "POST /bowline/dead-letters/replay?topic=dead&group=service";
 
   private final String broker = InMemoryBroker.named("proxy-" + UUID.randomUUID()).address();
-  private final int port = FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).getFirst();
   private final Path folder;
 
   ConsoleProxyTest(@TempDir Path folder) {

@@ -374,7 +374,7 @@ final class ConsoleTest {
     try (ConsoleVisit console = changing(broker.address())) {
       Answer key = console.open(console.open("/outbox").target("/outbox/key"));
       Answer stale = console.submit(key.target("/outbox/" + action), "source=trade-service&body=7");
-      assertTrue(outbox.unpark(outbox.parked(1).get(0).token()));
+      assertTrue(outbox.unpark(outbox.parked(1).getFirst().token()));
       Stores.parkAll(outbox, "still too large");
       console.confirm(stale).says("has changed since the dry run");
       assertEquals(2, outbox.parked(9).size());

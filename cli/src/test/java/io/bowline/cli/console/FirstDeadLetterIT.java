@@ -52,7 +52,7 @@ final class FirstDeadLetterIT {
               named,
               ConsoleTopology.fromConfiguredNames(named));
       search.run();
-      return search.messages.get(0).sightings.stream().map(one -> one.place().state()).toList();
+      return search.messages.getFirst().sightings.stream().map(one -> one.place().state()).toList();
     }
   }
 

@@ -183,7 +183,7 @@ final class ChangedServiceTest {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
       Handler handler = inbox.handler((order, connection) -> {});
       ReliableConsumer rolledBack = real.consumer("orders", "billing").start(handler);
-      assertTrue(awaitWarnings("has 1 message in the retry store").get(0).contains("mode=drain"));
+      assertTrue(awaitWarnings("has 1 message in the retry store").getFirst().contains("mode=drain"));
       rolledBack.close();
 
       real.consumer("orders", "billing").drainRetryStore(store).start(handler);

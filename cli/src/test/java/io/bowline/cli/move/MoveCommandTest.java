@@ -305,8 +305,8 @@ final class MoveCommandTest {
     fresh.consumer(ORDERS, "billing").start(replayed::add);
     fresh.replay("dead", "billing").all().run(Patience.limit());
     Patience.until("the replay has arrived", () -> !replayed.isEmpty());
-    assertEquals("order-1", replayed.get(0).id());
-    assertEquals(Optional.of("order-1" + suffix), replayed.get(0).formerId());
+    assertEquals("order-1", replayed.getFirst().id());
+    assertEquals(Optional.of("order-1" + suffix), replayed.getFirst().formerId());
   }
 
   @Test
@@ -635,7 +635,7 @@ final class MoveCommandTest {
   @Test
   void consumersOfAnEarlierVersionShowTheirStoreByLeaving() {
     billing(old);
-    TopicBrokerPlacement recorded = records(database).readAll().get(0);
+    TopicBrokerPlacement recorded = records(database).readAll().getFirst();
     records(database).compareAndSet(recorded, recorded.withRollCall(RollCallState.UNSUPPORTED));
     assertSays(ExitStatus.OK, "Moved orders", move());
   }

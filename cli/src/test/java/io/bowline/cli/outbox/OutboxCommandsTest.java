@@ -131,7 +131,7 @@ final class OutboxCommandsTest {
     Shell.run("outbox", "park", address, "trades", "beans", "user-8", "--reason", "fraud");
     Result all = Shell.run("outbox", "retry", address, "trades", "--all");
     assertEquals(List.of("user-8"), outbox.parked(9).stream().map(Parked::key).toList());
-    String token = outbox.parked(9).get(0).token();
+    String token = outbox.parked(9).getFirst().token();
     assertTrue(all.err().contains("--token " + token), all.err());
     Shell.run("outbox", "retry", address, "trades", "--token", token, "--dry-run");
     assertEquals(1, outbox.pending().parked());
@@ -157,7 +157,7 @@ final class OutboxCommandsTest {
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("shop");
     Stores.parkOne(outbox);
     Stores.parkOne(JdbcOutbox.in(database, "other").keySequences("web"));
-    String token = outbox.parked(1).get(0).token();
+    String token = outbox.parked(1).getFirst().token();
     String error = Shell.run("outbox", "retry", address, "trades", "--token", token).err();
     assertTrue(error.contains("shop, web") && error.contains("--key-sequences"), error);
     String[] retry = {"outbox", "retry", address, "trades", "--all", "--key-sequences", "shpo"};

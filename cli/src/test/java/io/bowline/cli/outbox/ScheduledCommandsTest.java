@@ -61,7 +61,7 @@ final class ScheduledCommandsTest {
   }
 
   private Instant due() {
-    return outbox.scheduled(1).get(0).due();
+    return outbox.scheduled(1).getFirst().due();
   }
 
   @Test

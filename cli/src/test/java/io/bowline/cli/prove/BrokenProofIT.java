@@ -56,7 +56,7 @@ final class BrokenProofIT {
     assertTrue(lost.contains(message), proof::output);
     assertEquals(proof.messages("GAP").isEmpty(), proof.output().contains("reported no gap"));
     assertTrue(Collections.disjoint(lost, Set.copyOf(proof.messages("HANDLED"))));
-    assertTrue(proof.file("report.html").contains("Message " + lost.get(0) + " of key-"));
+    assertTrue(proof.file("report.html").contains("Message " + lost.getFirst() + " of key-"));
   }
 
   /** The members had handled this message, so only the late group can miss it. */

@@ -35,7 +35,7 @@ public final class EarlyTransport implements TransportProvider {
     Transport kafka =
         Transports.open(
             Patience.config(
-                "kafka://" + config.address().hosts(0).get(0) + "?session.timeout.ms=10000"));
+                "kafka://" + config.address().hosts(0).getFirst() + "?session.timeout.ms=10000"));
     return proxy(
         Transport.class,
         (self, method, arguments) -> {

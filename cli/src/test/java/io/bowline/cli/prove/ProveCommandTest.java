@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ProveCommandTest {
   private final Path folder;
   private final String nowhere =
-      "rabbitmq://user:s3cret-word@127.0.0.1:" + FreePorts.take(1).get(0);
+      "rabbitmq://user:s3cret-word@127.0.0.1:" + FreePorts.take(1).getFirst();
 
   ProveCommandTest(@TempDir Path folder) {
     this.folder = folder;

@@ -283,7 +283,7 @@ final class ReconcileHealthyServiceIT {
                 "select least(min(sent_at), (select max(sent_at) from bowline_outbox_sent)) from"
                     + " bowline_outbox_sent where message_id like 'order%' and message_id not in"
                     + " (select order_id from invoice)")
-            .get(0);
+            .getFirst();
     Instant settled = Instant.ofEpochMilli(Long.parseLong(firstUnbilled));
     words.addAll(List.of("--json", "--until", broker == Broker.RABBITMQ ? "" + settled : "now"));
     return Shell.run(Shell.patient(words.toArray(String[]::new)));

@@ -206,7 +206,7 @@ final class ReconcileResendIT {
       // For the command, the receiver's clock is an hour behind. The row is 15 minutes old by it.
       shop.receiver.run("update bowline_inbox set done_at = done_at - 4500000");
       shop.receiver.run("update bowline_inbox_group set complete_since = complete_since - 4500000");
-      long behind = Long.parseLong(shop.receiver.run("select unix_timestamp() - 3600").get(0));
+      long behind = Long.parseLong(shop.receiver.run("select unix_timestamp() - 3600").getFirst());
       String address = shop.receiver.address + "&sessionVariables=timestamp=" + behind;
 
       Result result =

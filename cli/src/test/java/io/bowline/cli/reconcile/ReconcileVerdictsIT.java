@@ -345,7 +345,7 @@ final class ReconcileVerdictsIT {
   void anInvoiceWhoseOrderHasVanishedIsUnknownToTheSender(TestDatabase.Kind kind) {
     try (Shop shop = Shop.inMemory(kind)) {
       shop.startBilling().bill("a").awaitLaterMillisecond().bill("B", "b");
-      String last = shop.sender.run("select max(id) from bowline_outbox_sent").get(0);
+      String last = shop.sender.run("select max(id) from bowline_outbox_sent").getFirst();
       shop.sender.run("delete from bowline_outbox_sent where id = " + last);
 
       Result found = shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "unknownToSender", 1));
@@ -438,7 +438,7 @@ final class ReconcileVerdictsIT {
       shop.lose(
           IntStream.range(0, 5_100).mapToObj(i -> shop.order("o" + i).key("k" + i % 500)).toList());
       long last =
-          Long.parseLong(shop.sender.run("select max(sent_at) from bowline_outbox_sent").get(0));
+          Long.parseLong(shop.sender.run("select max(sent_at) from bowline_outbox_sent").getFirst());
       shop.sender.run("update bowline_outbox_sent set sent_at = ?", last);
       shop.sender.run("update bowline_outbox_number set recorded = ?", last);
 

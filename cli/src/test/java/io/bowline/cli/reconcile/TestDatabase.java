@@ -71,7 +71,7 @@ final class TestDatabase implements AutoCloseable {
   }
 
   long count(String tableAndCondition, Object... values) {
-    return Long.parseLong(run("select count(*) from " + tableAndCondition, values).get(0));
+    return Long.parseLong(run("select count(*) from " + tableAndCondition, values).getFirst());
   }
 
   @Override

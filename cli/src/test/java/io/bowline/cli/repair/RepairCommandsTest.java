@@ -80,7 +80,7 @@ final class RepairCommandsTest {
 
   private Parked park() throws Exception {
     Stores.parkOne(outbox);
-    return outbox.parked(1).get(0);
+    return outbox.parked(1).getFirst();
   }
 
   private static String named(Parked key) {
@@ -138,7 +138,7 @@ final class RepairCommandsTest {
     assertEquals(List.of(), relay());
     Result done = new Shell().input("7").execute(correct.split(" "));
     assertEquals(ExitStatus.OK, done.status(), done.err());
-    Message sent = relay().get(0);
+    Message sent = relay().getFirst();
     assertEquals('7', sent.body()[0]);
     assertEquals(Map.of("a", "b"), sent.headers());
   }
@@ -406,7 +406,7 @@ final class RepairCommandsTest {
     Instant due = Instant.now().plus(Duration.ofDays(1));
     north.inTransaction(
         connection -> north.schedule(connection, Message.to("beans").id("later"), due));
-    Parked key = north.parked(1).get(0);
+    Parked key = north.parked(1).getFirst();
     String typed = arguments.replace("TOKEN", key.token()).replace("ID", key.messageId());
     Result result = Shell.run((command + " " + address + " " + typed).split(" "));
     assertTrue(result.out().contains(answer), result::toString);
@@ -416,13 +416,13 @@ final class RepairCommandsTest {
   void theTenantChoosesAmongTheSourcesThatCountAKey() throws Exception {
     Stores.parkOne(JdbcOutbox.in(database, "earlier").keySequences("saas"));
     JdbcOutbox north = parkForNorth();
-    Parked key = north.parked(1).get(0);
+    Parked key = north.parked(1).getFirst();
     Result drop = run("outbox drop", "saas/north " + key.token() + " " + key.messageId());
     assertEquals(ExitStatus.OK, drop.status(), drop::toString);
 
     north.inTransaction(connection -> north.append(connection, Message.to("beans").key("user-7")));
     run("outbox park", "saas/north beans user-7 --reason r");
-    assertEquals(1, north.parkedRows(key.token(), 1, 1_000).get(0).number());
+    assertEquals(1, north.parkedRows(key.token(), 1, 1_000).getFirst().number());
   }
 
   @Test

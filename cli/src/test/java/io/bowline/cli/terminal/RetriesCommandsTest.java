@@ -192,7 +192,7 @@ final class RetriesCommandsTest {
     Files.write(
         folder.resolve("body"), new byte[(MessageBodyInput.DEFAULT_MAX_BODY_MIB << 20) + 1]);
     ends(ExitStatus.WRONG_USAGE, "larger than 16 MiB", group.run("edit", edit));
-    assertTrue(group.keys.messages("anna", 1).get(0).editedBody().isEmpty());
+    assertTrue(group.keys.messages("anna", 1).getFirst().editedBody().isEmpty());
   }
 
   @ParameterizedTest

@@ -85,8 +85,8 @@ public final class BacklogRates {
     if (known.size() < 2) {
       return Double.NaN;
     }
-    Sample first = known.get(0);
-    Sample last = known.get(known.size() - 1);
+    Sample first = known.getFirst();
+    Sample last = known.getLast();
     return perSecond(last.messages.orElse(0) - first.messages.orElse(0), first, last);
   }
 

@@ -218,7 +218,7 @@ public final class DeclaredEvent {
               ? "it has no topic: set topic, here or on a supertype"
               : "it and its supertypes name several topics, " + topics + ": keep one");
     }
-    String only = topics.get(0);
+    String only = topics.getFirst();
     if (only.contains("#{")) {
       throw declarationError(
           eventClass, "its topic '" + only + "' has an expression: write a name, or ${property}");

@@ -77,7 +77,7 @@ public record DerivedMessageId(String baseId, long brokerTimestampMillis) {
           updateDigest(digest, value);
         });
     String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, FINGERPRINT_BYTES);
-    return base + "~" + Math.max(0, Math.min(timestamp, MAX_TIMESTAMP)) + "." + fingerprint;
+    return base + "~" + Math.clamp(timestamp, 0, MAX_TIMESTAMP) + "." + fingerprint;
   }
 
   private static void updateDigest(MessageDigest digest, String text) {

@@ -391,7 +391,7 @@ public final class RelayEngine implements AutoCloseable {
    * parked for lack of a route.
    */
   private boolean ownsFirstLane() {
-    return !closing && lanes.get(0).isLeasedAndNotReleasing();
+    return !closing && lanes.getFirst().isLeasedAndNotReleasing();
   }
 
   private void probeRoutes() {

@@ -197,7 +197,7 @@ final class SendSubmitter {
       List<LaneSend> rest = rejectSendsBehindRejectedOnes(chunkAwaitingWindow);
       while (!rest.isEmpty()) {
         int entered = admission.tryEnterWindow(rest);
-        if (entered == 0 && awaitRoomOrMarkLaneFull(rest.get(0))) {
+        if (entered == 0 && awaitRoomOrMarkLaneFull(rest.getFirst())) {
           entered = 1 + admission.tryEnterWindow(rest.subList(1, rest.size()));
         }
         if (entered > 0) {
@@ -329,7 +329,7 @@ final class SendSubmitter {
 
   private static void offerToLanes(List<LaneSend> sends) {
     if (sends.size() == 1) {
-      sends.get(0).lane().offer(sends.get(0));
+      sends.getFirst().lane().offer(sends.getFirst());
       return;
     }
     Map<LaneSend.OwningLane, List<LaneSend>> byLane = new LinkedHashMap<>();

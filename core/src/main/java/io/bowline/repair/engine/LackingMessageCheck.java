@@ -86,7 +86,7 @@ final class LackingMessageCheck {
   JudgedMessage judge(Kept message, @Nullable Letter letter, boolean isSecondLook) {
     List<SentNumber> sends = numbers.numbersOf(message);
     OptionalInt lane =
-        sends.isEmpty() ? OptionalInt.empty() : snapshot.laneOf(sender, sends.get(0));
+        sends.isEmpty() ? OptionalInt.empty() : snapshot.laneOf(sender, sends.getFirst());
     MessageVerdict verdict =
         letter == null
             ? judgeByNumbers(message, sends)

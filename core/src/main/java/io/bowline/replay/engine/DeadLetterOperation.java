@@ -202,7 +202,7 @@ public final class DeadLetterOperation {
         });
     return refusals.isEmpty()
         ? failIfNameIsWrong(targets.failIfLettersDiffer(read), tally)
-        : read.withFailure(refusals.get(0));
+        : read.withFailure(refusals.getFirst());
   }
 
   /** The end of a correction whose letters differ, or could not all be compared. */

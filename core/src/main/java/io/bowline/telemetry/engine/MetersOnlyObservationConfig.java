@@ -109,13 +109,13 @@ final class MetersOnlyObservationConfig {
     List<?> handlers = flattenHandlers(parts.handlers).toList();
     if (lists.size() != 4
         || handlers.size() != 1
-        || handlers.get(0).getClass() != DefaultMeterObservationHandler.class
+        || handlers.getFirst().getClass() != DefaultMeterObservationHandler.class
         || !parts.conventions.isEmpty()
         || !Stream.concat(parts.predicates.stream(), parts.filters.stream())
             .allMatch(one -> BOOT_PROPERTY_FILTERS.contains(one.getClass().getName()))) {
       return null;
     }
-    Map<String, @Nullable Object> options = readFields(handlers.get(0));
+    Map<String, @Nullable Object> options = readFields(handlers.getFirst());
     return options.remove("meterRegistry") instanceof MeterRegistry meters
             && options.size() == 1
             && LONG_TASK_TIMER_FIELDS.containsAll(options.keySet())

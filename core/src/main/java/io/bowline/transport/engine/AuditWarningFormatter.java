@@ -54,7 +54,7 @@ final class AuditWarningFormatter {
   /** The first finding of a cause in full, and the names of the other checks. */
   private static String describeFindings(List<Finding> findingsOfOneCause) {
     if (findingsOfOneCause.size() == 1) {
-      return findingsOfOneCause.get(0).toString();
+      return findingsOfOneCause.getFirst().toString();
     }
     Map<String, String> others =
         findingsOfOneCause.stream()
@@ -67,6 +67,6 @@ final class AuditWarningFormatter {
                     mapping(Finding.Check::name, joining(", "))));
     return others.entrySet().stream()
         .map(checks -> checks.getValue() + " of " + checks.getKey())
-        .collect(joining("; ", findingsOfOneCause.get(0) + "\n    Likewise: ", ""));
+        .collect(joining("; ", findingsOfOneCause.getFirst() + "\n    Likewise: ", ""));
   }
 }

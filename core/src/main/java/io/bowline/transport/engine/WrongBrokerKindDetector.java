@@ -38,7 +38,7 @@ public final class WrongBrokerKindDetector {
    * one is asked, and only if it has a port: each silent host would take two seconds more.
    */
   public static Optional<String> probeForAddressHint(BrokerAddress address) {
-    String host = address.hosts(0).get(0);
+    String host = address.hosts(0).getFirst();
     int colon = host.lastIndexOf(':');
     int port = Integer.parseInt(host.substring(colon + 1));
     String name = host.substring(0, colon).replace("[", "").replace("]", "");

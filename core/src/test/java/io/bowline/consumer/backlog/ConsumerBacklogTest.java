@@ -117,10 +117,10 @@ class ConsumerBacklogTest {
     Await.until("that is reported", () -> alerts.size() == 2);
     awaitMoreLooks();
     assertEquals(List.of(true, false), alerts.stream().map(BacklogAlert::high).toList());
-    assertEquals(101, alerts.get(0).backlog().messages().orElseThrow());
-    assertEquals("orders", alerts.get(0).topic());
-    assertEquals("billing", alerts.get(0).group());
-    assertFalse(alerts.get(0).advice().text().isEmpty());
+    assertEquals(101, alerts.getFirst().backlog().messages().orElseThrow());
+    assertEquals("orders", alerts.getFirst().topic());
+    assertEquals("billing", alerts.getFirst().group());
+    assertFalse(alerts.getFirst().advice().text().isEmpty());
     assertEquals(
         List.of("bowline-backlog-listener-billing", "bowline-backlog-listener-billing"), threads);
   }
@@ -202,10 +202,10 @@ class ConsumerBacklogTest {
     awaitMoreLooks();
     left.set(101);
     Await.until("it is reported", () -> alerts.size() == 1);
-    assertEquals(Limit.UNKNOWN, alerts.get(0).advice().limit(), alerts::toString);
+    assertEquals(Limit.UNKNOWN, alerts.getFirst().advice().limit(), alerts::toString);
     Await.until(
         "the rates since the burst are known",
         () -> fixture.consumer().backlogAdvice().orElseThrow().limit() == Limit.STANDSTILL);
-    assertEquals(110, alerts.get(0).backlog().messages().orElseThrow());
+    assertEquals(110, alerts.getFirst().backlog().messages().orElseThrow());
   }
 }

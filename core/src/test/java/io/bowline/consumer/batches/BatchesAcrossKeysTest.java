@@ -240,7 +240,7 @@ class BatchesAcrossKeysTest {
     ScriptedSubscription member = start(8);
     deliver(member, "a1");
     awaitCount(member, 1);
-    attempts.counts.put(done.get(0).id().replaceFirst("0$", "2"), 1);
+    attempts.counts.put(done.getFirst().id().replaceFirst("0$", "2"), 1);
     deliver(member, "a2 b1 c1 d1");
     awaitCount(member, 5);
     assertEquals(List.of("a1", "a2", "b1", "c1", "d1"), calls);

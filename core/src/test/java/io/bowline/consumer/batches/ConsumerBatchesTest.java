@@ -225,6 +225,6 @@ class ConsumerBatchesTest {
 
     List<Received> batch =
         Arrivals.call(Arrivals.of(new AssignedLaneState(0), "k", 0)).messagesForHandler();
-    assertThrows(UnsupportedOperationException.class, () -> batch.remove(0));
+    assertThrows(UnsupportedOperationException.class, () -> batch.removeFirst());
   }
 }

@@ -82,7 +82,7 @@ class RefusedDeadLetterTest {
     fixture.start().deliver("k", "a");
     Await.until("it is logged", () -> !reported.list.isEmpty());
     log.detachAppender(reported);
-    String why = ThrowableProxyUtil.asString(reported.list.get(0).getThrowableProxy());
+    String why = ThrowableProxyUtil.asString(reported.list.getFirst().getThrowableProxy());
     assertTrue(why.contains("topic dead cannot store this message with a body of 1 bytes"), why);
     assertTrue(why.contains("Change that topic so that") && why.contains("Too large."), why);
   }

@@ -105,7 +105,7 @@ class ConsumerDedupeTest {
     store.states.remove(FIRST);
     awaitAccepted(member, "a1");
     assertEquals(List.of("a1"), fixture.begun);
-    assertEquals(1, fixture.seen.get(0).attempt());
+    assertEquals(1, fixture.seen.getFirst().attempt());
   }
 
   @Test
@@ -146,7 +146,7 @@ class ConsumerDedupeTest {
     assertTrue(why.contains(DedupeFailed.class.getName()), why);
     store.fails = "";
     awaitAccepted(member, "a1");
-    assertEquals(1, fixture.seen.get(0).attempt(), "nothing is held against it");
+    assertEquals(1, fixture.seen.getFirst().attempt(), "nothing is held against it");
   }
 
   @Test

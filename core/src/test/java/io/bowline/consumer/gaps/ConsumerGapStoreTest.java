@@ -240,7 +240,7 @@ class ConsumerGapStoreTest {
 
     awaitAccepted(next, "3");
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals("2-2", gaps.get(0).from() + "-" + gaps.get(0).to());
+    assertEquals("2-2", gaps.getFirst().from() + "-" + gaps.getFirst().to());
   }
 
   @Test
@@ -291,7 +291,7 @@ class ConsumerGapStoreTest {
     ScriptedSubscription next = fixture.start();
     deliver(next, 6);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
+    assertEquals("4-5", gaps.getFirst().from() + "-" + gaps.getFirst().to());
   }
 
   @Test
@@ -321,7 +321,7 @@ class ConsumerGapStoreTest {
     member.inPoll(() -> member.listener().assigned(Set.of(0, 1))).join();
     deliver(member, 5);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals(4, gaps.get(0).from());
+    assertEquals(4, gaps.getFirst().from());
   }
 
   @Test
@@ -354,7 +354,7 @@ class ConsumerGapStoreTest {
             store.gaps("orders", "billing").stream().anyMatch(gap -> gap.state() == Gap.State.GAP));
     fixture.consumer().close();
     GapStore.Claim owner = store.claim(PLACE);
-    Gap gap = store.gaps("orders", "billing").get(0);
+    Gap gap = store.gaps("orders", "billing").getFirst();
     assertTrue(store.dismiss(gap, "operator", "accepted"));
     assertFalse(store.dismiss(gap, "operator", "again"));
     assertTrue(store.save(owner, List.of()), "the owner keeps its claim");

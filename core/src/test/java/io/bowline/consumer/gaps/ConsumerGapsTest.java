@@ -74,7 +74,7 @@ class ConsumerGapsTest {
 
   private Gap theGap() {
     awaitOpen("GAP shop 4-5");
-    return consumer().gaps().get(0);
+    return consumer().gaps().getFirst();
   }
 
   private Dismissal dismissed(Gap gap) {
@@ -128,7 +128,7 @@ class ConsumerGapsTest {
     Numbers.deliver(member, 1, 2, 3, 6);
     Gap gap = theGap();
     awaitAccepted(member, "1", "2", "3", "6");
-    Await.until("it is kept", () -> Numbers.kept(store).missing().get(0).told());
+    Await.until("it is kept", () -> Numbers.kept(store).missing().getFirst().told());
     consumer().close();
     assertEquals(List.of(), consumer().gaps());
     start();

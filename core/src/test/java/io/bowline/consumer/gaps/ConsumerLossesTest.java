@@ -119,7 +119,7 @@ class ConsumerLossesTest {
     Loss deleted = new Loss(1, Cause.DELETION, 7, 0, "The queue was deleted");
     miss(member, deleted);
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
-    Gap gap = fixture.consumer().gaps().get(0);
+    Gap gap = fixture.consumer().gaps().getFirst();
     assertEquals(Dismissal.DISMISSED, fixture.consumer().dismiss(gap, "sent again").join());
     assertEquals(Dismissal.NOT_OPEN, fixture.consumer().dismiss(gap, "sent again").join());
     miss(member, deleted);
@@ -135,7 +135,7 @@ class ConsumerLossesTest {
     ScriptedSubscription next = fixture.start();
     Await.until("it is listed", () -> !fixture.consumer().gaps().isEmpty());
     miss(next, TRUNCATED);
-    Gap gap = fixture.consumer().gaps().get(0);
+    Gap gap = fixture.consumer().gaps().getFirst();
     assertEquals(Dismissal.DISMISSED, fixture.consumer().dismiss(gap, "sent again").join());
     assertEquals(List.of(), store.losses("orders", "billing"));
     assertReportedInAll("TRUNCATION 1-50");

@@ -52,7 +52,7 @@ class ConsumerLostCommitsTest {
 
     awaitAccepted(after, "4");
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals(List.of(2L, 3L), List.of(gaps.get(0).from(), gaps.get(0).to()));
+    assertEquals(List.of(2L, 3L), List.of(gaps.getFirst().from(), gaps.getFirst().to()));
   }
 
   @Test

@@ -164,7 +164,7 @@ class ConsumerTurnsTest {
     while (toldByOne.isEmpty() && toldByOther.isEmpty()) {
       does(number % 2 == 0 ? a : b, number++);
     }
-    assertEquals("4-5", numbers(toldByOne.isEmpty() ? toldByOther.get(0) : toldByOne.get(0)));
+    assertEquals("4-5", numbers(toldByOne.isEmpty() ? toldByOther.getFirst() : toldByOne.getFirst()));
   }
 
   /** It was frozen, and another member did what it held. */
@@ -201,14 +201,14 @@ class ConsumerTurnsTest {
     does(a, 4);
     Await.until("the other's turn is over", () -> other.consumer().gaps().isEmpty());
     Await.until("5 is left", () -> one.consumer().gaps().size() == 1);
-    assertEquals("5-5", numbers(one.consumer().gaps().get(0)));
+    assertEquals("5-5", numbers(one.consumer().gaps().getFirst()));
   }
 
   @Test
   void anyMemberMayDismiss() {
     does(a, 1, 2, 3, 6);
     awaitReported(toldByOne, "4-5");
-    Gap gap = toldByOne.get(0);
+    Gap gap = toldByOne.getFirst();
     assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
     assertEquals(Dismissal.NOT_OPEN, one.consumer().dismiss(gap, "cancelled").join());
     does(a, 7);
@@ -221,7 +221,7 @@ class ConsumerTurnsTest {
     losesReports = true;
     does(a, 1, 2, 3, 6);
     awaitReported(toldByOne, "4-5");
-    Gap gap = toldByOne.get(0);
+    Gap gap = toldByOne.getFirst();
     assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
     assertEquals(List.of(), savedAsMissing());
   }
@@ -232,7 +232,7 @@ class ConsumerTurnsTest {
     awaitReported(toldByOne, "4-5");
     Await.until("the report is saved", this::isReportSaved);
     claimedBeforeDismissalIsSaved.set(true);
-    Gap gap = toldByOne.get(0);
+    Gap gap = toldByOne.getFirst();
     assertEquals(Dismissal.DISMISSED, other.consumer().dismiss(gap, "cancelled").join());
     assertFalse(claimedBeforeDismissalIsSaved.get());
     assertEquals(List.of(), savedAsMissing());
@@ -243,7 +243,7 @@ class ConsumerTurnsTest {
     does(a, 1, 2, 3, 6);
     awaitReported(toldByOne, "4-5");
     failsToSaveDismissal.set(true);
-    var answer = one.consumer().dismiss(toldByOne.get(0), "cancelled");
+    var answer = one.consumer().dismiss(toldByOne.getFirst(), "cancelled");
     Await.until("its save has failed", () -> !failsToSaveDismissal.get());
     does(a, 7);
     assertEquals(Dismissal.DISMISSED, answer.join());
@@ -254,7 +254,7 @@ class ConsumerTurnsTest {
   void aStoreThatFailsFailsADismissalAndNothingElse() {
     does(a, 1, 2, 3, 6);
     awaitReported(toldByOne, "4-5");
-    Gap gap = toldByOne.get(0);
+    Gap gap = toldByOne.getFirst();
     down = true;
     var failed = other.consumer().dismiss(gap, "cancelled");
     Await.until("it is answered", failed::isDone);

@@ -84,7 +84,7 @@ class ConsumerWatermarksTest {
     deliver(member, 1, 2, 3);
     mark(member, 6, 60_000);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
+    assertEquals("4-5", gaps.getFirst().from() + "-" + gaps.getFirst().to());
   }
 
   @Test
@@ -102,7 +102,7 @@ class ConsumerWatermarksTest {
     ScriptedSubscription next = fixture.start();
     deliver(next, 6);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
+    assertEquals("4-5", gaps.getFirst().from() + "-" + gaps.getFirst().to());
   }
 
   @Test
@@ -126,7 +126,7 @@ class ConsumerWatermarksTest {
     deliver(member, 1);
     mark(member, 2, 20);
     Await.until("the silence is reported", () -> !silences.isEmpty());
-    assertEquals("shop", silences.get(0).chain().source());
-    assertEquals(Duration.ofMillis(20), silences.get(0).within());
+    assertEquals("shop", silences.getFirst().chain().source());
+    assertEquals(Duration.ofMillis(20), silences.getFirst().within());
   }
 }

@@ -159,7 +159,7 @@ class ConsumerHandlingTest {
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
-    Received seen = fixture.seen.get(0);
+    Received seen = fixture.seen.getFirst();
     assertEquals("orders/0/0", seen.id());
     assertTrue(seen.stamp().isEmpty());
     assertFalse(seen.stampGarbled());
@@ -170,8 +170,8 @@ class ConsumerHandlingTest {
     ScriptedSubscription member = fixture.start();
     member.deliver(0, "k", "a", Map.of("bowline-stamp", "7;zzz", "h", "v"));
     awaitAccepted(member, "a");
-    assertTrue(fixture.seen.get(0).stampGarbled());
-    assertEquals(Map.of("h", "v"), fixture.seen.get(0).headers());
+    assertTrue(fixture.seen.getFirst().stampGarbled());
+    assertEquals(Map.of("h", "v"), fixture.seen.getFirst().headers());
   }
 
   @Test

@@ -46,7 +46,7 @@ class HandlerInterceptorTest {
 
   private HandlerInterceptor noting(String name) {
     return call -> {
-      events.add(name + " " + call.messages().get(0).text());
+      events.add(name + " " + call.messages().getFirst().text());
       call.proceed();
       events.add(name + " ends");
     };
@@ -205,7 +205,7 @@ class HandlerInterceptorTest {
             "lane",
             "1",
             "messageId",
-            events.get(0),
+            events.getFirst(),
             "attempt",
             "1",
             "tenant",

@@ -215,7 +215,7 @@ final class BulkheadOverflowFailuresTest {
     store.before =
         (method, arguments) -> {
           if (method.equals("append")
-              && !((Append) ((List<?>) arguments.get(2)).get(0)).messages().isEmpty()) {
+              && !((Append) ((List<?>) arguments.get(2)).getFirst()).messages().isEmpty()) {
             throw new IllegalStateException("the message is too large");
           }
         };

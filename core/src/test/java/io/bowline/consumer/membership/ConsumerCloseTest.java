@@ -93,7 +93,7 @@ class ConsumerCloseTest {
     DrainReport report = fixture.consumer().close(Duration.ofMillis(20));
     ConsumerFixture.assertLeft(1, 3, 1, report);
     assertEquals(Map.of(0, 1, 1, 2), report.returnedByLane());
-    assertEquals(new DrainReport.Left("orders/1/1", 1, "1", true), report.left().get(0));
+    assertEquals(new DrainReport.Left("orders/1/1", 1, "1", true), report.left().getFirst());
     assertEquals(
         Set.of(
             new DrainReport.Left("orders/1/1", 1, "1", true),

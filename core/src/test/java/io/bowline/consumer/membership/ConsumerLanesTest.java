@@ -269,7 +269,7 @@ class ConsumerLanesTest {
     member.deliver(0, "a", "6", stamp(6));
     awaitAccepted(member, "1", "2", "3", "6");
     Await.until("the gap is reported", () -> !gaps.isEmpty());
-    Gap gap = gaps.get(0);
+    Gap gap = gaps.getFirst();
     assertEquals(List.of("orders", "billing", "shop", "a"), names(gap));
     assertEquals(104, gap.from());
     assertEquals(105, gap.to());

@@ -51,7 +51,7 @@ final class ConsumerObservationsTest {
     if (now != null) {
       current.add(now);
     }
-    if (!failures.isEmpty() && failures.remove(0) instanceof Exception failure) {
+    if (!failures.isEmpty() && failures.removeFirst() instanceof Exception failure) {
       throw failure;
     }
   }
@@ -70,8 +70,8 @@ final class ConsumerObservationsTest {
     ScriptedSubscription member = start();
     member.deliver(1, "k", "a", Map.of(Observed.HEADER, "00-trace-span-01"));
     awaitAccepted(member, "a");
-    Observation.Context reported = ended("bowline.process").get(0);
-    assertSame(reported, current.get(0).getContext());
+    Observation.Context reported = ended("bowline.process").getFirst();
+    assertSame(reported, current.getFirst().getContext());
     assertEquals("process orders", reported.getContextualName());
     assertEquals("00-trace-span-01", reported.get("continues"));
     assertNull(reported.getError());
@@ -134,7 +134,7 @@ final class ConsumerObservationsTest {
     broker.nextSend().confirm();
     awaitAccepted(member, "a");
     Await.until("the dead letter was reported", () -> !ended("bowline.deadletter").isEmpty());
-    Observation.Context reported = ended("bowline.deadletter").get(0);
+    Observation.Context reported = ended("bowline.deadletter").getFirst();
     assertEquals("00-trace-span-01", reported.get("continues"));
     assertEquals("dead-letter orders", reported.getContextualName());
     assertEquals("dead-letter", Observed.reported(reported).get("messaging.operation.name"));

@@ -67,7 +67,7 @@ final class FailureLogTest {
             .map(event -> event.getThrowableProxy().getClassName())
             .sorted()
             .toList());
-    String line = warnings().get(0).getFormattedMessage();
+    String line = warnings().getFirst().getFormattedMessage();
     assertTrue(line.contains("of orders lane 0 position 0 in group billing failed"), line);
   }
 }

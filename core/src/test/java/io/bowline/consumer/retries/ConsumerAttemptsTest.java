@@ -62,7 +62,7 @@ public class ConsumerAttemptsTest {
     member.deliver("a", "a1");
     Sent dead = fixture.broker.nextSend();
     assertEquals(List.of("a1"), fixture.begun);
-    assertEquals(3, fixture.seen.get(0).attempt());
+    assertEquals(3, fixture.seen.getFirst().attempt());
     assertEquals("3", dead.message().headers().get("bowline-dead-attempts"));
     assertEquals(Map.of(FIRST, 3), store.counts, "until the dead letter is confirmed");
     dead.confirm();
@@ -115,7 +115,7 @@ public class ConsumerAttemptsTest {
     store.fails = false;
     awaitAccepted(member, "a1", "a2");
     assertEquals(List.of("a1", "a2"), fixture.begun);
-    assertEquals(1, fixture.seen.get(0).attempt(), "nothing is held against it");
+    assertEquals(1, fixture.seen.getFirst().attempt(), "nothing is held against it");
   }
 
   @Test

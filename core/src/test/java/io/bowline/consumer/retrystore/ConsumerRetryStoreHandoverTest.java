@@ -189,7 +189,7 @@ class ConsumerRetryStoreHandoverTest {
     store.after =
         (method, arguments) -> {
           if (method.equals("update")) {
-            Progress ofOnlyKey = (Progress) ((List<?>) arguments.get(1)).get(0);
+            Progress ofOnlyKey = (Progress) ((List<?>) arguments.get(1)).getFirst();
             isReleased.compareAndSet(false, ofOnlyKey.release() != null);
           }
         };

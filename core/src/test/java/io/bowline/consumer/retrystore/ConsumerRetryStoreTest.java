@@ -216,7 +216,7 @@ class ConsumerRetryStoreTest {
     fixture.store.advance(HOUR);
     Await.until(
         "it was put off twice",
-        () -> fixture.keys.messages("a", 1).get(0).content().deferrals() == 2);
+        () -> fixture.keys.messages("a", 1).getFirst().content().deferrals() == 2);
     assertEquals(0, fixture.keys.find("a").orElseThrow().attempts());
     fixture.recover();
     fixture.awaitHandled("a1");

@@ -82,7 +82,7 @@ final class ConsumerEarlierReleaseTest {
 
   private String awaitWarning(String text) {
     Await.until("a warning says " + text, () -> !warnings.with(text).isEmpty());
-    return warnings.with(text).get(0);
+    return warnings.with(text).getFirst();
   }
 
   @ParameterizedTest(name = "after {0} min")

@@ -70,7 +70,7 @@ final class ChainSequenceTrackerTest {
       arrive(1 + 2L * gaps);
     }
     chain.reportOverdue(0, false);
-    assertEquals(new Range(4, 4), missing().get(0));
+    assertEquals(new Range(4, 4), missing().getFirst());
     assertEquals(SequenceCheckResult.BEFORE_BASELINE, arrive(2));
   }
 

@@ -92,7 +92,7 @@ class GapDetectorTest {
     arrives(USUAL.open(5, 2)); // 3 and 4 had no outcome
     now += Duration.ofDays(3).toMillis();
     assertEquals(List.of(), reported());
-    assertEquals(State.SUSPECT, detector.openGaps().get(0).state());
+    assertEquals(State.SUSPECT, detector.openGaps().getFirst().state());
     arrives(USUAL.open(6, 2)); // 3 was confirmed meanwhile
     assertEquals(List.of(), reported());
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
@@ -127,7 +127,7 @@ class GapDetectorTest {
     assertEquals(List.of("GAP 3-4[]"), afterGrace());
     arrives(USUAL.open(6, 0, new Range(3, 3)));
     assertEquals(List.of("VOIDED 3-3[]"), reported());
-    assertEquals(4, detector.openGaps().get(0).from());
+    assertEquals(4, detector.openGaps().getFirst().from());
   }
 
   @Test
@@ -143,7 +143,7 @@ class GapDetectorTest {
   @Test
   void gapIsDismissedOnce() {
     arrive(1, 2, 4);
-    Gap gap = detector.openGaps().get(0);
+    Gap gap = detector.openGaps().getFirst();
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
     assertTrue(detector.closeGap(gap, State.DISMISSED));
     assertEquals(List.of("DISMISSED 3-3[]"), reported());
@@ -230,7 +230,7 @@ class GapDetectorTest {
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
     arrives(USUAL.key("a", 3).at(5));
     assertEquals(List.of("GAP 3-3[a:2]"), reported());
-    assertEquals("a", detector.openGaps().get(0).key().orElseThrow());
+    assertEquals("a", detector.openGaps().getFirst().key().orElseThrow());
   }
 
   @Test

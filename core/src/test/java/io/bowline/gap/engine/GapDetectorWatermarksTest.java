@@ -171,7 +171,7 @@ class GapDetectorWatermarksTest {
     now += 1_999;
     assertEquals(List.of(), detector.takeSilentProducers(now));
     now++;
-    Silence silence = detector.takeSilentProducers(now).get(0);
+    Silence silence = detector.takeSilentProducers(now).getFirst();
     assertEquals(new Gap.Chain("orders", "billing", "shop", 7, 0), silence.chain());
     assertEquals(heard, silence.lastHeard());
     assertEquals(Duration.ofSeconds(1), silence.within());

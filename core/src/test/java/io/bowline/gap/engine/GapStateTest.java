@@ -147,7 +147,7 @@ class GapStateTest {
 
   private List<KeyNumbers> keysOfTheGap() {
     assertEquals(1, detector.openGaps().size());
-    return detector.openGaps().get(0).keys();
+    return detector.openGaps().getFirst().keys();
   }
 
   @ParameterizedTest(name = "reported: {0}")
@@ -276,11 +276,11 @@ class GapStateTest {
     }
     List<Range> kept = state().counts().setAside();
     assertEquals(ResolvedSequenceSet.MAX_RANGES, kept.size());
-    assertEquals(new Range(4, 4), kept.get(0));
+    assertEquals(new Range(4, 4), kept.getFirst());
   }
 
   private ChainState state() {
-    return detector.takeChangedStates().getOrDefault(0, List.of()).get(0);
+    return detector.takeChangedStates().getOrDefault(0, List.of()).getFirst();
   }
 
   @Test

@@ -76,7 +76,7 @@ final class DueMessageReleaserTest {
     overdue = MINUTE;
     fails = true;
     assertFalse(releases.releaseDueScheduledBatch());
-    assertTrue(releases.healthProblems(MINUTE).get(0).contains("IllegalStateException"));
+    assertTrue(releases.healthProblems(MINUTE).getFirst().contains("IllegalStateException"));
     fails = false;
     assertTrue(releases.releaseDueScheduledBatch());
     assertEquals(List.of(), releases.healthProblems(MINUTE));

@@ -214,7 +214,7 @@ final class RelayEngineTest {
     Await.until("the row is deleted", rows::isEmpty);
     rows.add(new OutboxRow(2, 0, MESSAGE.id("m2")));
     Await.until("it is parked", () -> !reasons.isEmpty());
-    assertTrue(reasons.get(0).contains("it has no sequence number"), reasons::toString);
+    assertTrue(reasons.getFirst().contains("it has no sequence number"), reasons::toString);
     assertEquals(0, broker.sendsWaiting());
   }
 
@@ -324,7 +324,7 @@ final class RelayEngineTest {
 
           @Override
           public Optional<Parked> findParked(String token) {
-            return Optional.of(parked.get(0));
+            return Optional.of(parked.getFirst());
           }
 
           @Override

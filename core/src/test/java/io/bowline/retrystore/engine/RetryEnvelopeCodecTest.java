@@ -104,7 +104,7 @@ class RetryEnvelopeCodecTest {
     assertEquals(new Foreign().asReceived().origin(), restored.asReceived().origin());
     RawMessage raw = restored.raw();
     assertArrayEquals(new byte[] {-1}, raw.key().orElseThrow());
-    assertArrayEquals(new byte[] {0}, (byte[]) raw.headers().get(0).value().orElseThrow());
+    assertArrayEquals(new byte[] {0}, (byte[]) raw.headers().getFirst().value().orElseThrow());
     assertEquals(new Foreign().raw().headers().subList(1, 4), raw.headers().subList(1, 4));
     assertFalse(raw.hasBody());
     assertEquals(Map.of("tag", "x"), raw.properties());

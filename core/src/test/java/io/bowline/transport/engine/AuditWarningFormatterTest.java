@@ -51,6 +51,6 @@ final class AuditWarningFormatterTest {
             Check.notice("timeout", "queue a").unverifiable("not set", "set it"));
 
     assertEquals(2, warnings.size(), warnings::toString);
-    assertTrue(warnings.get(0).endsWith("Likewise: copies of queue b"), warnings::toString);
+    assertTrue(warnings.getFirst().endsWith("Likewise: copies of queue b"), warnings::toString);
   }
 }

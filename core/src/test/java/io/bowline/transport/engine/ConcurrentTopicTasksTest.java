@@ -118,7 +118,7 @@ final class ConcurrentTopicTasksTest {
             (batch, inOrder) -> {
               ofTasks.add(Thread.currentThread());
               Await.until("all tasks have begun", () -> ofTasks.size() == 8);
-              if (Thread.currentThread().equals(ofTasks.get(0))) {
+              if (Thread.currentThread().equals(ofTasks.getFirst())) {
                 Await.until(
                     "the others have ended",
                     () -> ofTasks.stream().skip(1).noneMatch(Thread::isAlive));

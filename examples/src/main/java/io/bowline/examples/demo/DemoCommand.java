@@ -20,7 +20,7 @@ record DemoCommand(String name, boolean isExample, List<String> arguments) {
   static DemoCommand parse(List<String> words) {
     boolean isExample = words.indexOf("example") == 0;
     List<String> rest = words.subList(isExample ? 1 : 0, words.size());
-    String first = rest.isEmpty() ? "" : rest.get(0);
+    String first = rest.isEmpty() ? "" : rest.getFirst();
     boolean isNamed = BROKERS.contains(first) || OTHER_NAMES.contains(first);
     String name = isNamed ? first : brokerOf(first);
     rest = rest.subList(isNamed ? 1 : 0, rest.size());

@@ -42,7 +42,7 @@ public final class FaultDemo {
   private record Options(
       String broker, int faultCount, int messages, int messagesPerSecond, int batch, int seed) {
     static Optional<Options> parse(List<String> arguments) {
-      if (arguments.size() % 2 == 0 || !BROKERS.containsKey(arguments.get(0))) {
+      if (arguments.size() % 2 == 0 || !BROKERS.containsKey(arguments.getFirst())) {
         return Optional.empty();
       }
       Map<String, Integer> given = new HashMap<>();
@@ -55,7 +55,7 @@ public final class FaultDemo {
       }
       return Optional.of(
           new Options(
-              arguments.get(0),
+              arguments.getFirst(),
               given.getOrDefault("--faults", 10),
               given.getOrDefault("--messages", 30_000),
               given.getOrDefault("--rate", 200),

@@ -104,7 +104,7 @@ public final class PartnerOutage {
       }
 
       try (ReliableConsumer restarted = startBeanService(bowline, inbox)) {
-        StoredKey parked = keys.parked(1).get(0);
+        StoredKey parked = keys.parked(1).getFirst();
         String user = parked.key().orElseThrow();
         out.printf("After a restart %s is still parked: %s%n", user, parked.reason());
         keys.edit(

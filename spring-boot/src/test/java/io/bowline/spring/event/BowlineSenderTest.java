@@ -123,8 +123,8 @@ public final class BowlineSenderTest {
           .forEach(CompletableFuture::join);
       List<Object> producers = billing.handle().stream().distinct().toList();
       assertEquals(1, producers.size(), producers::toString);
-      assertEquals("trades", ((List<?>) producers.get(0)).get(0));
-      assertNull(billing.broker.stored(Billing.TOPIC).get(0).key());
+      assertEquals("trades", ((List<?>) producers.getFirst()).getFirst());
+      assertNull(billing.broker.stored(Billing.TOPIC).getFirst().key());
     });
   }
 
@@ -199,7 +199,7 @@ public final class BowlineSenderTest {
         billing.broker.stored(Billing.TOPIC).stream()
             .map(message -> new String(message.body(), UTF_8))
             .toList());
-    assertRejected(beans.get(0).sender.send(Billing.TOPIC, "anna", "late"), "has ended");
+    assertRejected(beans.getFirst().sender.send(Billing.TOPIC, "anna", "late"), "has ended");
   }
 
   static class Sending {

@@ -86,7 +86,7 @@ final class DeclaredEventsTest {
     billing.run(context -> {
       assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
       assertEquals(2, billing.deadLetters().size());
-      String reason = billing.deadLetters().get(0);
+      String reason = billing.deadLetters().getFirst();
       assertTrue(reason.matches(".*'order.cancelled'.*order.placed.*"), reason);
     });
   }
@@ -141,7 +141,7 @@ final class DeclaredEventsTest {
     Billing billing = new Billing(Lone.class);
     billing.run(context -> {
       assertEquals(List.of(), billing.handle(Billing.order("{}")));
-      String reason = billing.deadLetters().get(0);
+      String reason = billing.deadLetters().getFirst();
       assertTrue(reason.matches(".*missing or null value for a primitive long.*in id"), reason);
     });
   }
@@ -338,7 +338,7 @@ final class DeclaredEventsTest {
       Patience.until(
           "both are handled", () -> billing.seen().size() + billing.deadLetters().size() == 2);
       assertEquals(List.of(new Placed(1)), billing.seen());
-      assertTrue(billing.deadLetters().get(0).contains("on topic adverts"));
+      assertTrue(billing.deadLetters().getFirst().contains("on topic adverts"));
     });
   }
 }

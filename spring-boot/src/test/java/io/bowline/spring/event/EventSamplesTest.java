@@ -109,7 +109,7 @@ final class EventSamplesTest {
   @Test
   void aRenamedFieldIsFoundInAFileWithAByteOrderMark() throws IOException {
     verify(PLACED);
-    Path file = folder.resolve(files().get(0));
+    Path file = folder.resolve(files().getFirst());
     Files.writeString(file, "\uFEFF" + Files.readString(file));
 
     verify(PLACED);
@@ -120,7 +120,7 @@ final class EventSamplesTest {
   @Test
   void aFileInAnotherEncodingIsNamed() throws IOException {
     verify(PLACED);
-    Path file = folder.resolve(files().get(0));
+    Path file = folder.resolve(files().getFirst());
     Files.writeString(file, Files.readString(file).replace("anna", "änna"), ISO_8859_1);
 
     assertThatThrownBy(() -> verify(PLACED))
@@ -259,7 +259,7 @@ final class EventSamplesTest {
   @Test
   void escapedCharactersAreTheSameText() throws IOException {
     verify(PLACED);
-    Path file = folder.resolve(files().get(0));
+    Path file = folder.resolve(files().getFirst());
     Files.writeString(
         file,
         Files.readString(file)

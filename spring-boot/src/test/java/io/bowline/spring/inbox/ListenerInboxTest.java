@@ -310,7 +310,7 @@ final class ListenerInboxTest {
 
     @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
     void beans(String text) throws InterruptedException {
-      gates.get(0).pass();
+      gates.getFirst().pass();
     }
 
     @BowlineListener(topic = Shop.TOPIC, group = "audit", inbox = true)

@@ -26,6 +26,6 @@ final class SharingWithoutJpaIT {
 
     List<Object> transactions = SharedTransactionsTest.handleBacklog(shop);
 
-    assertThat(transactions).hasSize(3).containsOnly(transactions.get(0));
+    assertThat(transactions).hasSize(3).containsOnly(transactions.getFirst());
   }
 }

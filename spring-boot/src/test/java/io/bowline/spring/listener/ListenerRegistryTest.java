@@ -144,7 +144,7 @@ final class ListenerRegistryTest {
     billing.run(context -> {
       billing.send(Billing.order("fails"));
       ReliableConsumer consumer =
-          context.getBean(ListenerRegistry.class).consumers("billing").get(0);
+          context.getBean(ListenerRegistry.class).consumers("billing").getFirst();
       Patience.until("the circuit is open", () -> consumer.health().reason().contains("held back"));
       assertEquals(2, billing.seen().size());
     });
@@ -177,7 +177,7 @@ final class ListenerRegistryTest {
       listeners.resume("billing");
       assertEquals(List.of("one"), billing.handle(Billing.order("one")));
       listeners.pause("billing", "stocktaking");
-      ReliableConsumer consumer = listeners.consumers("billing").get(0);
+      ReliableConsumer consumer = listeners.consumers("billing").getFirst();
       assertTrue(consumer.health().reason().contains("stocktaking"));
       listeners.resume("billing");
       assertEquals(List.of("one", "two"), billing.handle(Billing.order("two")));

@@ -50,7 +50,7 @@ final class SharedBytesTest {
     Billing billing = new Billing(Failing.class).with("bowline.listener.retry.attempts=2");
     billing.run(context -> {
       assertEquals(List.of("anna", "anna"), billing.handle(message));
-      assertEquals("anna", new String(billing.broker.stored(Billing.DEAD).get(0).body(), UTF_8));
+      assertEquals("anna", new String(billing.broker.stored(Billing.DEAD).getFirst().body(), UTF_8));
     });
   }
 

@@ -112,7 +112,7 @@ final class LeavingAnOutboxTableIT {
   private void deployRolling(Class<?> version, String... properties) throws Exception {
     serving.add(service.startInstance(List.of(version), properties));
     service.awaitTraffic();
-    ConfigurableApplicationContext replaced = serving.remove(0);
+    ConfigurableApplicationContext replaced = serving.removeFirst();
     awaitRunningRequests();
     replaced.close();
   }

@@ -154,7 +154,7 @@ final class PortedComparisonIT {
     }
 
     private static List<?> death(Payment payment, List<Map<String, ?>> deaths) {
-      Map<String, ?> last = deaths.get(0);
+      Map<String, ?> last = deaths.getFirst();
       return Arrays.asList(
           payment.orderId, last.get("reason"), last.get("count"), last.get("routing-keys"));
     }
@@ -254,7 +254,7 @@ final class PortedComparisonIT {
                   "always failed",
                   "e",
                   "f"));
-          assertEquals(BatchesOnKafka.TEXTS.size(), service.sizes.get(0));
+          assertEquals(BatchesOnKafka.TEXTS.size(), service.sizes.getFirst());
         });
   }
 

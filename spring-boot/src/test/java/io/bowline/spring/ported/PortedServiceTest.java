@@ -154,7 +154,7 @@ final class PortedServiceTest {
   void stringsPassThroughTheSerializers() {
     Billing service = from("kafka", Texts.class).with(SpringJson.serializers());
     service.run(context -> assertEquals(List.of("a"), sent(service, context, "a")));
-    assertEquals("\"a\"", new String(service.broker.stored(Billing.TOPIC).get(0).body(), UTF_8));
+    assertEquals("\"a\"", new String(service.broker.stored(Billing.TOPIC).getFirst().body(), UTF_8));
   }
 
   @Test
@@ -183,7 +183,7 @@ final class PortedServiceTest {
       Billing service = from(project, Payments.class).with(SNAKES);
       service.run(context ->
           assertEquals(List.of(new Payment("1")), sent(service, context, new Payment("1"))));
-      assertThat(service.broker.stored(Billing.TOPIC).get(0).body())
+      assertThat(service.broker.stored(Billing.TOPIC).getFirst().body())
           .asString(UTF_8)
           .contains("order_id");
     }

@@ -65,7 +65,7 @@ final class TenantReplicasIT {
       awaitMoreInvoices("north");
       awaitMoreInvoices("west");
     }
-    replicas.get(0).destroyForcibly().waitFor();
+    replicas.getFirst().destroyForcibly().waitFor();
     startReplica();
     Patience.until(
         "it has started", () -> readLog(2).contains("Database north answers"), this::logTails);

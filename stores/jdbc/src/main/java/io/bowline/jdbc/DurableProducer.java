@@ -87,7 +87,7 @@ public final class DurableProducer implements AutoCloseable {
    *     id
    */
   public String send(Message message) {
-    return send(List.of(message)).get(0);
+    return send(List.of(message)).getFirst();
   }
 
   /**

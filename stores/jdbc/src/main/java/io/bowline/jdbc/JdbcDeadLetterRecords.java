@@ -93,7 +93,7 @@ public final class JdbcDeadLetterRecords implements DeadLetterRecords {
         }
       }
       if (!failures.isEmpty()) {
-        throw failures.get(0);
+        throw failures.getFirst();
       }
     }
     throw new IllegalStateException(

@@ -45,7 +45,7 @@ public final class JdbcKeySequences implements KeySequences {
     }
     return transactions.run(
         "Assigning numbers to key "
-            + keys.get(0).key()
+            + keys.getFirst().key()
             + (keys.size() > 1 ? " and others" : "")
             + " of source "
             + source,

@@ -131,7 +131,7 @@ public final class JdbcSchema {
   @SuppressWarnings("exports")
   public static TableGrants grants(String... features) {
     List<String> chosen = features.length == 0 ? List.of() : requireKnown(List.of(features));
-    return new TableGrants(ddl(Dialects.all().get(0), chosen));
+    return new TableGrants(ddl(Dialects.all().getFirst(), chosen));
   }
 
   /** The statements of all scripts of a dialect. */

@@ -232,7 +232,7 @@ public final class AllStores {
     assertTrue(deleteRows(outbox, lane, List.of(rows.get(0))));
     assertTrue(outbox.park(lane, rows.get(1), "a test"));
     assertEquals(List.of(), readLane(outbox, lane, 9, 1_000));
-    assertTrue(outbox.unpark(outbox.parked(9).get(0).token()));
+    assertTrue(outbox.unpark(outbox.parked(9).getFirst().token()));
     assertEquals(List.of("2", "3"), ids(readLane(outbox, lane, 9, 1_000)));
     assertEquals(List.of("1"), outbox.sent().resend(List.of("1")).resent());
     assertEquals(3, outbox.pending().rows());
@@ -262,8 +262,8 @@ public final class AllStores {
     JdbcRetryStore next = JdbcRetryStore.in(database);
     assertEquals(Set.of("billing"), next.groups(name));
     assertTrue(next.keys(name, "billing").edit("user-7", "m1", new byte[2]));
-    Leased leased = queues.lease(7, MINUTE, new Limits(1, 1, 1)).get(0);
-    List<Long> done = List.of(leased.messages().get(0).row());
+    Leased leased = queues.lease(7, MINUTE, new Limits(1, 1, 1)).getFirst();
+    List<Long> done = List.of(leased.messages().getFirst().row());
     queues.update(MINUTE, List.of(new Progress(leased.id(), 7, done, List.of(), null, null)));
     assertEquals(0, next.keys(name, "billing").summary().keys());
   }

@@ -64,7 +64,7 @@ final class LargeTransactionWarningTest {
   void theAppendsOfInTransactionCountTogether() throws Exception {
     outbox.inTransaction(connection -> {
       outbox.append(connection, MOST);
-      outbox.append(connection, MOST.get(0));
+      outbox.append(connection, MOST.getFirst());
       outbox.append(connection, Message.to("orders"));
       outbox.inTransaction(other -> outbox.append(other, ONE_MORE.key("bert")));
       outbox.append(own, ONE_MORE.key("carl"));

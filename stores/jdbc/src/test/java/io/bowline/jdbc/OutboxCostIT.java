@@ -121,14 +121,14 @@ final class OutboxCostIT {
     append(outbox, "healthy", 1);
     Map<String, Runnable> calls = new LinkedHashMap<>();
     calls.put("ready", () -> outbox.ready("relay"));
-    calls.put("read a lane", () -> readLane(outbox, leases.get(0), 10, Long.MAX_VALUE));
+    calls.put("read a lane", () -> readLane(outbox, leases.getFirst(), 10, Long.MAX_VALUE));
     calls.put("read all lanes, and delete a row", this::sendOne);
     return calls;
   }
 
   private void sendOne() {
     var lane = readLanes(outbox, leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
-    OutboxRow row = lane.getValue().get(0);
+    OutboxRow row = lane.getValue().getFirst();
     Map<Long, String> confirmed = Map.of(row.id(), row.message().id().orElseThrow());
     assertTrue(outbox.finishMessages(Map.of(lane.getKey(), confirmed)).isEmpty());
   }

@@ -207,8 +207,8 @@ final class OutboxDefaultsIT {
       }
       List<String> kept = keptIds();
       assertTrue(kept.size() > 270, () -> "kept " + kept.size());
-      assertEquals("" + (sent - 1), kept.get(kept.size() - 1));
-      assertEquals(start + Long.parseLong(kept.get(0)) / 3, keptSince());
+      assertEquals("" + (sent - 1), kept.getLast());
+      assertEquals(start + Long.parseLong(kept.getFirst()) / 3, keptSince());
     }
   }
 

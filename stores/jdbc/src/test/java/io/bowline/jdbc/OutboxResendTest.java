@@ -180,7 +180,7 @@ final class OutboxResendTest {
                     .orElseThrow())
             .toList();
     assertTrue(lost.size() > OutboxLedger.ROWS_AT_ONCE);
-    Gap.Chain chain = new Gap.Chain(TOPIC, "beans", "trades", lost.get(0).epoch(), 2);
+    Gap.Chain chain = new Gap.Chain(TOPIC, "beans", "trades", lost.getFirst().epoch(), 2);
 
     var answer =
         outbox

@@ -200,7 +200,7 @@ final class ScheduledSendsIT {
             .sorted()
             .toList();
     assertEquals(List.of("a-0", "b-0"), read);
-    assertEquals("a-1", outbox.parked(9).get(0).messageId());
+    assertEquals("a-1", outbox.parked(9).getFirst().messageId());
   }
 
   @Test

@@ -200,7 +200,7 @@ abstract class SentMessages {
     send(outbox);
     append("k", "3");
     outbox.sent().resend(topic, numbers(1, 1));
-    OutboxRow refused = waiting().get(0);
+    OutboxRow refused = waiting().getFirst();
     LaneLease lane =
         leases().stream()
             .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
@@ -209,7 +209,7 @@ abstract class SentMessages {
     assertTrue(outbox.park(lane, refused, "a test"));
     assertEquals(List.of(), waiting());
     assertEquals(List.of("3", "1"), outbox.sent().resend(topic, numbers(1, 3)).waiting());
-    assertTrue(outbox.unpark(outbox.parked(9).get(0).token()));
+    assertTrue(outbox.unpark(outbox.parked(9).getFirst().token()));
     assertEquals(List.of(3L, 1L, 2L), waiting().stream().map(OutboxRow::number).toList());
   }
 

@@ -179,7 +179,7 @@ final class ServerPoliciesIT {
           .handler((message, connection) -> seen.add(value(connection, query)))
           .handle(fixture.message("m"));
     }
-    return seen.get(0);
+    return seen.getFirst();
   }
 
   @Test

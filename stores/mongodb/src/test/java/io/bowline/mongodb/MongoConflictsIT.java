@@ -107,7 +107,7 @@ final class MongoConflictsIT {
       Patience.until("the next message is processed", () -> sum() == 1);
 
       assertEquals(1, broker.stored("dead").size());
-      String headers = broker.stored("dead").get(0).headers().toString();
+      String headers = broker.stored("dead").getFirst().headers().toString();
       assertTrue(headers.contains("REQUIRES_NEW"), headers);
     }
   }

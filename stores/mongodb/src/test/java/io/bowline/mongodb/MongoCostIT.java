@@ -56,7 +56,7 @@ final class MongoCostIT {
   /** Reads the first rows of all lanes, and deletes one. */
   private void sendOne(List<LaneLease> leases) {
     var lane = readLanes(outbox, leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
-    OutboxRow row = lane.getValue().get(0);
+    OutboxRow row = lane.getValue().getFirst();
     assertEquals(
         Set.of(),
         outbox.finishMessages(
@@ -78,7 +78,7 @@ final class MongoCostIT {
     long fetched = TestDatabase.documentsRead() - before;
 
     assertEquals(
-        List.of(rows.get(0).id(), rows.get(SOME - 2).id()),
+        List.of(rows.getFirst().id(), rows.get(SOME - 2).id()),
         found.getOrDefault(lane.getKey(), List.of()).stream().map(OutboxRow::id).toList());
     assertTrue(fetched < SOME / 4, fetched + " documents");
   }

@@ -85,7 +85,7 @@ final class MongoMistakesIT {
       TransactionOptions majority =
           TransactionOptions.builder().writeConcern(WriteConcern.MAJORITY).build();
       holder.startTransaction(majority);
-      numbered.append(holder, most.get(0));
+      numbered.append(holder, most.getFirst());
 
       job.startTransaction(majority);
       numbered.append(job, oneMore);

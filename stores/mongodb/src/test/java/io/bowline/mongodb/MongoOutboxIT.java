@@ -312,7 +312,7 @@ final class MongoOutboxIT {
     append(outbox, message("a", "unsent"));
     List<LaneLease> leases = outbox.take("one", outbox.lanes(), Duration.ofMinutes(10));
     var lane = readLanes(outbox, leases, 1, Long.MAX_VALUE).entrySet().iterator().next();
-    long row = lane.getValue().get(0).id();
+    long row = lane.getValue().getFirst().id();
     outbox.finishMessages(Map.of(lane.getKey(), Map.of(row, "confirmed")));
     assertEquals(1, outbox.pending().rows());
     outbox.finishMessages(Map.of(lane.getKey(), Map.of(row, "unsent")));
@@ -342,7 +342,7 @@ final class MongoOutboxIT {
     relay(numbered);
     assertEquals(List.of("other"), awaitSent(1));
     Patience.until("it is parked", () -> !numbered.parked(1).isEmpty());
-    assertTrue(numbered.drop(numbered.parked(1).get(0).token(), "large", "a test"));
+    assertTrue(numbered.drop(numbered.parked(1).getFirst().token(), "large", "a test"));
     append(numbered, message("a", "last"));
     assertEquals(behind, awaitSent(2_502).subList(1, 2_501));
     assertEquals(LongStream.rangeClosed(1, 2_501).boxed().toList(), keyNumbers().subList(1, 2_502));
@@ -355,7 +355,7 @@ final class MongoOutboxIT {
     append(numbered, message("a", "2"));
     relay(numbered);
     Patience.until("it is parked", () -> !numbered.parked(1).isEmpty());
-    assertTrue(numbered.unpark(numbered.parked(1).get(0).token()));
+    assertTrue(numbered.unpark(numbered.parked(1).getFirst().token()));
     assertEquals(List.of("1", "2"), awaitSent(2));
     assertEquals(List.of(1L, 2L), keyNumbers());
   }
@@ -370,7 +370,7 @@ final class MongoOutboxIT {
     relay(outbox);
     assertEquals(List.of("other"), awaitSent(1));
     Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
-    assertTrue(outbox.correct(outbox.parked(1).get(0).token(), message("a", "broken"), "a test"));
+    assertTrue(outbox.correct(outbox.parked(1).getFirst().token(), message("a", "broken"), "a test"));
     assertEquals(List.of("other", "broken", "behind"), awaitSent(3));
   }
 

@@ -91,7 +91,7 @@ final class ReleasedCollectionsIT {
   @Test
   void waitingMessagesAreSentWholeAndInOrderAndTheirKeysCountOn() throws Exception {
     MongoOutbox trades = ReleasedCollectionsWriter.trades(database);
-    Parked parked = trades.parked(10).get(0);
+    Parked parked = trades.parked(10).getFirst();
     assertEquals(
         List.of("user-2", "refused", "too large for the broker"),
         List.of(parked.key(), parked.messageId(), parked.reason()));

@@ -40,11 +40,11 @@ final class AutoDetectingDeployment implements RedisDeployment {
         ClientOptions.builder()
             .disconnectedBehavior(ClientOptions.DisconnectedBehavior.REJECT_COMMANDS);
     applyCommonOptions(options);
-    client = RedisClient.create(nodes.get(0));
+    client = RedisClient.create(nodes.getFirst());
     client.setOptions(options.build());
     singlePrimary =
         new SinglePrimaryDeployment(
-            this::connectUnlessCluster, new SentinelFailoverWatcher(client, nodes.get(0)));
+            this::connectUnlessCluster, new SentinelFailoverWatcher(client, nodes.getFirst()));
     detectedDeployment = singlePrimary;
   }
 
@@ -70,7 +70,7 @@ final class AutoDetectingDeployment implements RedisDeployment {
   private StatefulRedisConnection<String, byte[]> connectUnlessCluster() {
     if (nodes.size() == 1) {
       StatefulRedisConnection<String, byte[]> connection = client.connect(RedisAccess.CODEC);
-      if (nodes.get(0).getHost() == null || !isCluster(connection)) {
+      if (nodes.getFirst().getHost() == null || !isCluster(connection)) {
         return connection;
       }
       connection.close();

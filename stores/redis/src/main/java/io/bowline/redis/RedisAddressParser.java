@@ -69,7 +69,7 @@ final class RedisAddressParser {
     }
     List<RedisURI> nodes =
         hosts.stream().map(host -> parseUri(several.group(1) + host + several.group(3))).toList();
-    if (nodes.get(0).getDatabase() != 0) {
+    if (nodes.getFirst().getDatabase() != 0) {
       throw new IllegalArgumentException(
           "The address of Redis lists the nodes of a cluster and selects a database, but a cluster"
               + " has only database 0: remove the number from the address");

@@ -82,12 +82,12 @@ final class RedisBrokerPlacementStore implements PlacementStore {
     }
     Object[] values = {
       hashFieldOf(next.owner()),
-      found.isEmpty() ? "" : found.get(0),
+      found.isEmpty() ? "" : found.getFirst(),
       TopicBrokerPlacementCodec.write(next)
     };
     return redis
         .runScript("Recording the broker of " + next.owner(), COMPARE_AND_SET, HASH_KEY, values)
-        .get(0)
+        .getFirst()
         .equals(1L);
   }
 
@@ -126,10 +126,10 @@ final class RedisBrokerPlacementStore implements PlacementStore {
     }
     Object[] values = {
       group,
-      found.isEmpty() ? "" : found.get(0),
+      found.isEmpty() ? "" : found.getFirst(),
       next == null ? "" : TopicBrokerPlacementCodec.write(next)
     };
-    return redis.runScript(description, COMPARE_AND_SET, PAUSES_KEY, values).get(0).equals(1L);
+    return redis.runScript(description, COMPARE_AND_SET, PAUSES_KEY, values).getFirst().equals(1L);
   }
 
   private static List<GroupPause> decodePauses(List<Object> values) {

@@ -204,7 +204,7 @@ public final class RedisDedupeStore implements DedupeStore, StoreRetention.Sourc
             .map(id -> readLegacyClaimResult(message, id))
             .orElse(0L);
     if (result == 0) {
-      result = LuaValueCodec.toLong(runScriptForClaim("Claiming", CLAIM_MESSAGE, claim).get(0));
+      result = LuaValueCodec.toLong(runScriptForClaim("Claiming", CLAIM_MESSAGE, claim).getFirst());
     }
     if (result == RESULT_ALREADY_PROCESSED) {
       return new Answer.Done();
@@ -230,7 +230,7 @@ public final class RedisDedupeStore implements DedupeStore, StoreRetention.Sourc
   public boolean isDone(DedupeKey message) {
     return LuaValueCodec.toLong(
             runScriptForClaim("Looking up", IS_PROCESSED, new Claim(message, CLAIM_TOKEN_PREFIX))
-                .get(0))
+                .getFirst())
         == 1;
   }
 
@@ -255,7 +255,7 @@ public final class RedisDedupeStore implements DedupeStore, StoreRetention.Sourc
   @Override
   public boolean done(Claim claim) {
     return LuaValueCodec.toLong(
-            runScriptForClaim("Recording as processed", MARK_PROCESSED, claim).get(0))
+            runScriptForClaim("Recording as processed", MARK_PROCESSED, claim).getFirst())
         == 1;
   }
 

@@ -179,7 +179,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     values.addAll(extraChainFields);
     List<Object> found = redis.runScript(what, CLAIM_LANE, redisKeysOfLane(lane), values.toArray());
     List<ChainState> chains = decodeChains(found.subList(1, found.size()));
-    return new Claim(lane, (Long) found.get(0), chains.stream().distinct().toList());
+    return new Claim(lane, (Long) found.getFirst(), chains.stream().distinct().toList());
   }
 
   @Override
@@ -253,7 +253,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     GroupLane lane = claim.lane();
     List<Object> saved =
         redis.runScript("Saving " + lane, SAVE_CHAINS, redisKeysOfLane(lane), values.toArray());
-    return (Long) saved.get(0) != RESULT_CLAIM_LOST;
+    return (Long) saved.getFirst() != RESULT_CLAIM_LOST;
   }
 
   @Override

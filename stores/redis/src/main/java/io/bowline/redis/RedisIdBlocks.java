@@ -64,7 +64,7 @@ public final class RedisIdBlocks implements IdBlocks {
             List.of(counterKey),
             maxNumbers,
             highestReserved.get());
-    long last = LuaValueCodec.toLong(result.get(0));
+    long last = LuaValueCodec.toLong(result.getFirst());
     highestReserved.accumulateAndGet(last, Math::max);
     return new IdBlock(last - maxNumbers + 1, maxNumbers);
   }

@@ -120,7 +120,7 @@ public final class RedisLockLeases implements LockLeases {
             KEPT.toMillis());
     return result.isEmpty()
         ? Optional.empty()
-        : Optional.of(new LockLease(name, owner, LuaValueCodec.toLong(result.get(0))));
+        : Optional.of(new LockLease(name, owner, LuaValueCodec.toLong(result.getFirst())));
   }
 
   @Override
@@ -133,7 +133,7 @@ public final class RedisLockLeases implements LockLeases {
             lease.owner(),
             leaseDuration.toMillis(),
             KEPT.toMillis());
-    return LuaValueCodec.toLong(result.get(0)) == 1;
+    return LuaValueCodec.toLong(result.getFirst()) == 1;
   }
 
   @Override

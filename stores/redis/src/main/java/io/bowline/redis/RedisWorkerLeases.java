@@ -173,7 +173,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
             lease.owner(),
             terms.upTo(),
             lease.worker());
-    return LuaValueCodec.toLong(result.get(0)) == 1;
+    return LuaValueCodec.toLong(result.getFirst()) == 1;
   }
 
   @Override

@@ -170,7 +170,7 @@ final class ClusterFailoverIT {
         assertNotEquals(lease, neighbour.get(keyOf(messageOn(1))), "the healthy shard's claim");
         cluster.promote(0);
         assertEquals(2, countBesideNeighbour(redis, 0));
-        assertTrue(store.done(claims.get(0)));
+        assertTrue(store.done(claims.getFirst()));
       } finally {
         old.resume();
       }

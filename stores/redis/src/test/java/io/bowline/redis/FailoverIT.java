@@ -97,7 +97,7 @@ final class FailoverIT {
           return !answers.isEmpty();
         },
         () -> last[0]);
-    return answers.get(0);
+    return answers.getFirst();
   }
 
   private Claim claim(DedupeKey message) {

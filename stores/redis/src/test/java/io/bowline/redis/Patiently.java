@@ -23,7 +23,7 @@ final class Patiently {
             return false;
           }
         },
-        () -> failures.get(failures.size() - 1));
-    return answers.get(0);
+        () -> failures.getLast());
+    return answers.getFirst();
   }
 }

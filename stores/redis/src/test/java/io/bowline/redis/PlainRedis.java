@@ -16,7 +16,7 @@ final class PlainRedis implements AutoCloseable {
 
   /** Raises a counter through Bowline, and returns it. */
   static long count(RedisAccess redis, String key) {
-    return (Long) redis.runScript("Counting", COUNT, List.of(key)).get(0);
+    return (Long) redis.runScript("Counting", COUNT, List.of(key)).getFirst();
   }
 
   static int port(BrokerServer server) {

@@ -75,7 +75,7 @@ final class RedisAccessIT {
   }
 
   private long countsAgain(RedisAccess redis) {
-    return (Long) Patiently.ask(() -> count(redis)).get(0);
+    return (Long) Patiently.ask(() -> count(redis)).getFirst();
   }
 
   @Test

@@ -71,7 +71,7 @@ final class RedisAddressParserTest {
         List.of("shop_redis_1", "shop_redis_2"), nodes.stream().map(RedisURI::getHost).toList());
     assertEquals(List.of(6380, 6379), nodes.stream().map(RedisURI::getPort).toList());
 
-    RedisURI single = RedisAddressParser.parse(address + "shop_redis:6380/2").get(0);
+    RedisURI single = RedisAddressParser.parse(address + "shop_redis:6380/2").getFirst();
     RedisCredentials login =
         single.getCredentialsProvider().resolveCredentials().blockOptional().orElseThrow();
     assertEquals("my_user", login.getUsername());
@@ -99,7 +99,7 @@ final class RedisAddressParserTest {
 
   @Test
   void aSilentSentinelGetsNoMoreTimeThanAServer() {
-    RedisURI uri = RedisAddressParser.parse("redis-sentinel://localhost:1,localhost:2#main").get(0);
+    RedisURI uri = RedisAddressParser.parse("redis-sentinel://localhost:1,localhost:2#main").getFirst();
     assertEquals(
         List.of(RedisAccess.ANSWER_WITHIN, RedisAccess.ANSWER_WITHIN),
         uri.getSentinels().stream().map(RedisURI::getTimeout).toList());

@@ -45,7 +45,7 @@ final class RedisClockSetBackIT {
   private String key() {
     List<String> keys = commands.keys("bowline:*" + name + "*");
     assertEquals(1, keys.size(), keys::toString);
-    return keys.get(0);
+    return keys.getFirst();
   }
 
   /** A text that begins with a time, as if it had been written while the clock was ahead. */

@@ -79,10 +79,10 @@ final class RedisConnectionsIT {
                 .isPresent(),
         () -> gaps.save(gaps.claim(new GapStore.GroupLane(name, "billing", 0)), List.of()),
         () ->
-            RedisAttemptStore.in(redis).begin(List.of(new AttemptKey(name, "billing", "m"))).get(0)
+            RedisAttemptStore.in(redis).begin(List.of(new AttemptKey(name, "billing", "m"))).getFirst()
                 > 0,
         () ->
-            RedisKeySequences.in(redis).next(name, List.of(new SequenceKey("t", "k")), LEASE).get(0)
+            RedisKeySequences.in(redis).next(name, List.of(new SequenceKey("t", "k")), LEASE).getFirst()
                 > 0,
         () -> RedisIdBlocks.in(redis, name).reserve(1).first() > 0);
   }
@@ -170,7 +170,7 @@ final class RedisConnectionsIT {
   void aNewConnectionUsesTheCurrentPasswordAndCertificates(@TempDir Path folder)
       throws IOException {
     TestCertificates certificates = TestCertificates.get();
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     RedisCommands<String, String> operator = plain.at(server);
     operator.configSet(secrets(certificates.untrusted(), "first"));
     operator.configSet(Map.of("tls-auth-clients", "no", "tls-port", "" + port));

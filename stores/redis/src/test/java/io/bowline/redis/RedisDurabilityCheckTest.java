@@ -20,7 +20,7 @@ final class RedisDurabilityCheckTest {
     List<String> findings =
         RedisDurabilityCheck.findDataLossRisks("maxmemory_policy:allkeys-lru\r\naof_enabled:1\r\n");
     assertEquals(1, findings.size());
-    assertTrue(findings.get(0).contains("allkeys-lru"), findings::toString);
+    assertTrue(findings.getFirst().contains("allkeys-lru"), findings::toString);
   }
 
   @Test
@@ -28,7 +28,7 @@ final class RedisDurabilityCheckTest {
     List<String> findings =
         RedisDurabilityCheck.findDataLossRisks("maxmemory_policy:noeviction\naof_enabled:0\n");
     assertEquals(1, findings.size());
-    assertTrue(findings.get(0).contains("appendonly yes"), findings::toString);
+    assertTrue(findings.getFirst().contains("appendonly yes"), findings::toString);
   }
 
   @Test

@@ -98,7 +98,7 @@ final class RedisGapStoreIT extends GapStoreConformance {
     }
     List<ChainState> kept = store.claim(claim.lane()).chains();
     assertEquals(RedisGapStore.MAX_CHAINS_OF_LANE, kept.size());
-    assertEquals(1, kept.get(0).epoch());
+    assertEquals(1, kept.getFirst().epoch());
   }
 
   /** Such a save timed out, and lay in the network while the next one was done. */

@@ -62,15 +62,15 @@ final class SentinelFailoverIT {
       servers.promote();
       awaitWritesAtTheNewPrimary(byAddress, "by address");
       awaitWritesAtTheNewPrimary(byClient, "by client");
-      assertEquals("master", plain.at(servers.replica()).role().get(0));
+      assertEquals("master", plain.at(servers.replica()).role().getFirst());
     }
   }
 
   @Test
   @Tag("long")
   void aFailoverIsNoticedAfterTheSubscriptionWasSilentlyDropped() {
-    BrokerServer.Proxied sentinel = servers.sentinels().get(0).proxied().orElseThrow();
-    RedisCommands<String, String> direct = plain.at(servers.sentinels().get(0));
+    BrokerServer.Proxied sentinel = servers.sentinels().getFirst().proxied().orElseThrow();
+    RedisCommands<String, String> direct = plain.at(servers.sentinels().getFirst());
     try (RedisAccess redis = RedisAccess.connect(sentinel.address())) {
       Patience.until(
           "it listens", () -> count(redis, KEY) > 0 && direct.clientList().contains(" sub=1 "));
@@ -90,7 +90,7 @@ final class SentinelFailoverIT {
       assertEquals(1, count(redis, KEY));
       servers.awaitReplicated();
       servers.failOverAfter(Duration.ofSeconds(3));
-      List.of(servers.sentinels().get(0), servers.primary())
+      List.of(servers.sentinels().getFirst(), servers.primary())
           .forEach(killed ? BrokerServer::kill : BrokerServer::pause);
       assertEquals(2, Patiently.ask(() -> count(redis, KEY)));
     }

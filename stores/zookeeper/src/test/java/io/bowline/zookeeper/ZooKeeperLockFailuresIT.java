@@ -156,7 +156,7 @@ final class ZooKeeperLockFailuresIT {
             return false;
           }
         });
-    return answers.get(0);
+    return answers.getFirst();
   }
 
   @Test

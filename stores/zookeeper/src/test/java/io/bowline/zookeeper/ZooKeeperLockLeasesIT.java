@@ -125,7 +125,7 @@ final class ZooKeeperLockLeasesIT {
   void aManuallyDeletedNodeIsNotRenewed() throws Exception {
     LockLease held = taken();
     String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
-    client.delete().forPath(place + "/" + nodes(place).get(0));
+    client.delete().forPath(place + "/" + nodes(place).getFirst());
     LockLease next = taken();
     assertFalse(leases.renew(held, LEASE));
     leases.giveBack(held);
@@ -196,7 +196,7 @@ final class ZooKeeperLockLeasesIT {
   void aRenewalAtTheLastMomentKeepsTheNode() throws Exception {
     LockLease held = taken();
     String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
-    String path = place + "/" + nodes(place).get(0);
+    String path = place + "/" + nodes(place).getFirst();
     LockNodeClient other = new LockNodeClient(client);
     LockNodeClient.Renewal seen = other.readLastRenewal("Reading", path).orElseThrow();
     assertTrue(leases.renew(held, LEASE));
@@ -227,7 +227,7 @@ final class ZooKeeperLockLeasesIT {
         HeldLock held = locks.take("u1", Patience.limit()).orElseThrow();
         assertEquals(
             session,
-            client.checkExists().forPath(place + "/" + nodes(place).get(0)).getEphemeralOwner());
+            client.checkExists().forPath(place + "/" + nodes(place).getFirst()).getEphemeralOwner());
         held.close();
       }
     }

@@ -45,7 +45,7 @@ public abstract class AttemptStoreConformance {
   private static int beginAttemptAndGetCount(AttemptStore store, AttemptKey message) {
     List<Integer> counts = store.begin(List.of(message));
     assertEquals(1, counts.size(), "one answer for one message");
-    return counts.get(0);
+    return counts.getFirst();
   }
 
   @Test

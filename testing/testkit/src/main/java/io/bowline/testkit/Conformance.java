@@ -85,7 +85,7 @@ abstract class Conformance {
     }
     List<BrokerTestEnvironment> open = List.copyOf(environments.values());
     assertEquals(1, open.size(), "running tests: call env() on the thread of the test");
-    return open.get(0);
+    return open.getFirst();
   }
 
   /** Returns the timeout that tests configure when they expect it to expire: 3 s. */

@@ -31,7 +31,7 @@ abstract class CopyingConformance extends BacklogConformance {
       RecordingGroupMember member = env().startAcceptingMember(place);
       env().await("the message", () -> member.arrivals().size() == 1, member::receivedTexts);
       Message copy =
-          Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
+          Message.copyOf(member.arrivals().getFirst().delivery().asReceived(), place.topic());
       sendAndAwaitConfirm(copy);
       assertEquals(original, plain.read(place.topic(), place.groups().get(1)));
     }
@@ -67,7 +67,7 @@ abstract class CopyingConformance extends BacklogConformance {
             .text("body"));
 
     env().await("the message", () -> member.arrivals().size() == 1, member::receivedTexts);
-    Received received = member.arrivals().get(0).delivery().asReceived();
+    Received received = member.arrivals().getFirst().delivery().asReceived();
     assertEquals("b", received.headers().get("text"));
     assertArrayEquals(binary, received.binaryHeader("binary").orElse(null));
     assertEquals("", received.headers().get("none"));

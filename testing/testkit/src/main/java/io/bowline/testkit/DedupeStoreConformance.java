@@ -93,11 +93,11 @@ public abstract class DedupeStoreConformance {
         messageId + " can be claimed",
         () -> {
           answers.add(0, store.claim(dedupeKey(messageId)));
-          assertFalse(answers.get(0) instanceof Answer.Done, "it was never marked as done");
-          return answers.get(0) instanceof Answer.Mine;
+          assertFalse(answers.getFirst() instanceof Answer.Done, "it was never marked as done");
+          return answers.getFirst() instanceof Answer.Mine;
         },
-        () -> answers.get(0));
-    return ((Answer.Mine) answers.get(0)).claim();
+        () -> answers.getFirst());
+    return ((Answer.Mine) answers.getFirst()).claim();
   }
 
   /**

@@ -232,7 +232,7 @@ public abstract class GapStoreConformance {
     assertTrue(claimAndReadChains(open(), groupLane(0)).contains(open));
     List<Gap> gaps = open().gaps(topic, "billing");
     assertEquals(List.of(chainOf(open)), gaps.stream().map(Gap::chain).toList());
-    assertTrue(open().dismiss(gaps.get(0), "operator", "sent again"));
+    assertTrue(open().dismiss(gaps.getFirst(), "operator", "sent again"));
     assertEquals(List.of(), open().gaps(topic, "billing"));
   }
 
@@ -556,8 +556,8 @@ public abstract class GapStoreConformance {
             return false;
           }
         },
-        () -> failures.get(0));
-    return answers.get(0);
+        () -> failures.getFirst());
+    return answers.getFirst();
   }
 
   private BrokerServer breakableDatabaseOrSkip() {

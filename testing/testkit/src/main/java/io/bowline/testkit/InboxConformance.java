@@ -234,8 +234,8 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     List<Connection> kept = new ArrayList<>();
     billingGroupInboxHandler((message, connection) -> kept.add(connection))
         .handle(messageWithId("m1"));
-    assertThrows(Exception.class, () -> applyEffect(messageWithId("m2"), kept.get(0)));
+    assertThrows(Exception.class, () -> applyEffect(messageWithId("m2"), kept.getFirst()));
     assertEquals(0, countCommittedEffects(messageWithId("m2")));
-    assertTrue(kept.get(0).isClosed());
+    assertTrue(kept.getFirst().isClosed());
   }
 }

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 public abstract class IsolationConformance extends SendIsolationConformance {
   private static final int FAILING_LANE = 1;
   private static final String FAILING_KEY =
-      TrackedTestTraffic.keysInLane("failing", FAILING_LANE, 1).get(0);
+      TrackedTestTraffic.keysInLane("failing", FAILING_LANE, 1).getFirst();
   private static final Retry RETRY_FOREVER =
       Retry.forever().backoff(Duration.ofMillis(50), Duration.ofMillis(200));
 

@@ -61,7 +61,7 @@ public abstract class KeySequencesConformance {
   }
 
   private static long nextNumber(KeySequences store, SequenceKey key) {
-    return nextNumbers(store, List.of(key)).get(0);
+    return nextNumbers(store, List.of(key)).getFirst();
   }
 
   private static List<Long> numbersUpTo(long last) {
@@ -190,7 +190,7 @@ public abstract class KeySequencesConformance {
           List<Long> ofTheFirst = new ArrayList<>();
           for (int i = 0; i < CALLS_PER_THREAD; i++) {
             Collections.shuffle(mine, random);
-            ofTheFirst.add(nextNumbers(store, mine).get(mine.indexOf(keys.get(0))));
+            ofTheFirst.add(nextNumbers(store, mine).get(mine.indexOf(keys.getFirst())));
           }
           return ofTheFirst;
         });

@@ -167,7 +167,7 @@ public abstract class LongRetryConformance extends Conformance {
   @Test
   final void aLaneContinuesPastAFailingKeyWithMoreMessagesThanFitIntoMemory() {
     TrackedTestTraffic traffic = newTraffic();
-    String failing = TrackedTestTraffic.keysInLane("failing", 1, 1).get(0);
+    String failing = TrackedTestTraffic.keysInLane("failing", 1, 1).getFirst();
     AtomicBoolean broken = new AtomicBoolean(true);
     traffic.sendKeyByKey(List.of(failing), 3 * MAX_MESSAGES_IN_MEMORY);
     traffic.sendAcrossKeysOfLane(1, MAX_MESSAGES_IN_MEMORY);

@@ -241,7 +241,7 @@ public abstract class RetryStoreConformance {
     appendToLane(0, newQueueAppend(null, DUE_NOW, "1"), newQueueAppend(null, DUE_NOW, "2"));
     appendToLane(0, newQueueAppend(null, DUE_LATER, "3"));
     assertSummaryCounts(3, 0, 3);
-    assertEquals(Optional.empty(), storedKeys.waiting(1).get(0).key());
+    assertEquals(Optional.empty(), storedKeys.waiting(1).getFirst().key());
     assertEquals(Optional.empty(), storedKeys.find(""));
     List<Leased> leased = leaseDueQueues(GENEROUS_LEASE_LIMITS);
     assertEquals(List.of("1", "2"), firstMessageIdOfEach(leased).stream().sorted().toList());
@@ -370,7 +370,7 @@ public abstract class RetryStoreConformance {
       appendToLane(0, newQueueAppend(key, DUE_NOW, key + 1, key + 2, key + 3));
       awaitStoreClockTick();
     }
-    long size = storedKeys.messages("a", 1).get(0).size();
+    long size = storedKeys.messages("a", 1).getFirst().size();
     List<Leased> leased = leaseDueQueues(new Limits(9, 9, 5 * size - 1));
     assertEquals(
         List.of(List.of("a1", "a2", "a3"), List.of("b1")),
@@ -447,7 +447,7 @@ public abstract class RetryStoreConformance {
     appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2"));
     Leased leased = leaseSingleDueQueue();
     Duration century = Duration.ofDays(36_525);
-    List<Tried> tried = List.of(new Tried(rowIds(leased.messages()).get(0), 4, 9));
+    List<Tried> tried = List.of(new Tried(rowIds(leased.messages()).getFirst(), 4, 9));
     saveProgress(
         new Progress(leased.id(), LEASE_TOKEN, List.of(), tried, null, dueAfter(century, "again")));
     assertEquals(List.of(List.of(4, 9), List.of(1, 2)), attemptsAndDeferrals("a"));
@@ -572,7 +572,7 @@ public abstract class RetryStoreConformance {
     assertEquals(List.of("p2", "p3", "p1"), keyNames(storedKeys.parked(Integer.MAX_VALUE)));
     assertEquals(List.of("w1", "w2", "w3"), keyNames(storedKeys.waiting(Integer.MAX_VALUE)));
     assertEquals(List.of("w1", "w2"), keyNames(storedKeys.waiting(2)));
-    Instant since = storedKeys.messages("p2", 1).get(0).storedAt();
+    Instant since = storedKeys.messages("p2", 1).getFirst().storedAt();
     StoredKey oldest =
         new StoredKey(
             Optional.of("p2"), 3, 2, "first", 1, since, Optional.empty(), false, "gave up");
@@ -644,7 +644,7 @@ public abstract class RetryStoreConformance {
     assertEquals(List.of("-"), editedBodies(storedKeys.messages("b", 9)));
     Leased leased = leaseSingleDueQueue();
     assertEquals(List.of("new"), editedBodies(leased.messages()));
-    Content first = leased.messages().get(0).content();
+    Content first = leased.messages().getFirst().content();
     assertEquals("1", first.id());
     assertArrayEquals(contentWithId("1").body(), first.body());
     assertEquals(0, first.attempts());
@@ -827,7 +827,7 @@ public abstract class RetryStoreConformance {
       long leaseToken, Limits limits, Map<String, List<String>> handledIdsByKey) {
     List<Progress> progress = new ArrayList<>();
     for (Leased leased : queues.lease(leaseToken, HOUR, limits)) {
-      String key = new String(leased.messages().get(0).content().body(), UTF_8);
+      String key = new String(leased.messages().getFirst().content().body(), UTF_8);
       handledIdsByKey.merge(key, messageIds(leased.messages()), RetryStoreConformance::concatLists);
       progress.add(
           new Progress(
@@ -984,7 +984,7 @@ public abstract class RetryStoreConformance {
 
   private static Leased requireSingleLease(List<Leased> leased) {
     assertEquals(1, leased.size(), "leased queues");
-    return leased.get(0);
+    return leased.getFirst();
   }
 
   private static List<String> numberedNames(String prefix, int count) {
@@ -1000,7 +1000,7 @@ public abstract class RetryStoreConformance {
   }
 
   private static List<String> firstMessageIdOfEach(List<Leased> leased) {
-    return leased.stream().map(one -> one.messages().get(0).content().id()).toList();
+    return leased.stream().map(one -> one.messages().getFirst().content().id()).toList();
   }
 
   private static List<Long> rowIds(List<StoredMessage> messages) {

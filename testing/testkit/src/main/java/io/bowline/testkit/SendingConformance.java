@@ -118,7 +118,7 @@ abstract class SendingConformance extends Conformance {
         .awaitReceipt(env().transport().send(SampleMessages.message(place.topic(), 0, null, body)));
     RecordingGroupMember member = env().startAcceptingMember(place);
     env().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
-    assertArrayEquals(body, member.arrivals().get(0).delivery().body());
+    assertArrayEquals(body, member.arrivals().getFirst().delivery().body());
   }
 
   @Test

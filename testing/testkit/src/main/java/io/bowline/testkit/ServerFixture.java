@@ -39,7 +39,7 @@ public class ServerFixture implements BrokerFixture {
   @Override
   public TransportConfig nowhere() {
     TransportConfig config = config();
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     String unreachable = config.address().scheme() + "://127.0.0.1:" + port;
     return new TransportConfig(
         BrokerAddress.parse(unreachable),

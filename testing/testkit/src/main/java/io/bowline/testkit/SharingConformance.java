@@ -188,7 +188,7 @@ abstract class SharingConformance extends SettlingConformance {
     second.close();
     round.sendUntil(
         REBALANCE_TIMEOUT,
-        () -> first.countArrivals(round.sentTexts().get(round.sentTexts().size() - 1)) > 0);
+        () -> first.countArrivals(round.sentTexts().getLast()) > 0);
     assertEquals(
         List.of(),
         RoundRobinKeySender.findSkippedNumbers(first.arrivals()),

@@ -230,7 +230,7 @@ public abstract class TransportConformance extends SelectingConformance {
                 () -> {},
                 () -> assertThrows(TransportException.class, () -> env.connect(nowhere)));
     assertEquals(Verdict.UNKNOWN, failure.verdict(), failure.getMessage());
-    String host = nowhere.address().hosts(0).get(0);
+    String host = nowhere.address().hosts(0).getFirst();
     String name = host.endsWith(":0") ? host.substring(0, host.length() - 2) : host;
     assertTrue(
         String.valueOf(failure.getMessage()).contains(name),
@@ -289,7 +289,7 @@ public abstract class TransportConformance extends SelectingConformance {
     TopicAndGroups place = env().createTopic(3);
     Provisioning plan = env().transport().admin().plan(TopicSpec.of(place.topic()).lanes(5));
     assertEquals(3, plan.lanes());
-    Part lanes = plan.parts(State.DIFFERENT).get(0);
+    Part lanes = plan.parts(State.DIFFERENT).getFirst();
     assertEquals("5 lanes", lanes.wanted());
     assertEquals("3 lanes", lanes.found());
   }

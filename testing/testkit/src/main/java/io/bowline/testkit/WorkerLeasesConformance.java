@@ -104,7 +104,7 @@ public abstract class WorkerLeasesConformance {
                 .map(taken::add)
                 .orElse(false),
         () -> "that it is held");
-    return taken.get(0);
+    return taken.getFirst();
   }
 
   /** Returns when all short leases have expired by the store's clock. */

@@ -80,7 +80,7 @@ final class BrokenKeySequences {
     @Override
     public List<Long> next(String source, List<SequenceKey> keys, Duration longest) {
       List<SequenceKey> ofOne = new ArrayList<>();
-      keys.forEach(key -> ofOne.add(new SequenceKey(keys.get(0).topic(), key.key())));
+      keys.forEach(key -> ofOne.add(new SequenceKey(keys.getFirst().topic(), key.key())));
       return behind.next(source, ofOne, longest);
     }
   }
@@ -105,7 +105,7 @@ final class BrokenKeySequences {
       for (SequenceKey key : keys) {
         all.add(
             numbers.computeIfAbsent(
-                key, first -> behind.next(source, List.of(first), longest).get(0)));
+                key, first -> behind.next(source, List.of(first), longest).getFirst()));
       }
       return all;
     }

@@ -268,7 +268,7 @@ final class BrokenOutboxes {
 
             @Override
             public boolean drop(String token, String messageId, String who) {
-              return memory.drop(token, memory.parked(1).get(0).messageId(), who);
+              return memory.drop(token, memory.parked(1).getFirst().messageId(), who);
             }
           });
     }
@@ -313,7 +313,7 @@ final class BrokenOutboxes {
           new Healthy(behind) {
             @Override
             public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-              LaneSeek lane = lanes.get(0);
+              LaneSeek lane = lanes.getFirst();
               LaneSeek all =
                   new LaneSeek(
                       new LaneRead(lane.lease(), Map.of(), 0, 1),

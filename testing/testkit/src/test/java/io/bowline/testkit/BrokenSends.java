@@ -143,7 +143,7 @@ final class BrokenSends {
           (transport, message) -> {
             first.add(new Receipt("another", message.topic(), message.lane(), ""));
             CompletableFuture<Receipt> answer = transport.send(message);
-            return translated(answer, failure -> failure, first.get(0));
+            return translated(answer, failure -> failure, first.getFirst());
           });
     }
   }

@@ -186,7 +186,7 @@ final class BrokenSentLogs {
   static final class WantsAMark extends SharedLog {
     @Override
     public void add(List<SentMark> marks) {
-      SentMark first = marks.get(0);
+      SentMark first = marks.getFirst();
       super.add(first.number() < 0 ? List.of() : marks);
     }
   }

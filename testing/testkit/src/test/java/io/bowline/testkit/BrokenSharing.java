@@ -162,7 +162,7 @@ final class BrokenSharing {
           List<Delivery> rest = new ArrayList<>(healthy.poll(max, timeout));
           if (!rest.isEmpty() && !gone.isEmpty()) {
             gone.clear();
-            healthy.accept(rest.remove(0));
+            healthy.accept(rest.removeFirst());
           }
           return rest;
         }

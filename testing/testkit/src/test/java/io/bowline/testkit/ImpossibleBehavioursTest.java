@@ -63,14 +63,14 @@ final class ImpossibleBehavioursTest {
   void anImpossibleBehaviourIsSkippedWithItsReason() {
     List<String> reported = reported(Excused.class, BEHAVIOUR, Status.ABORTED);
     assertEquals(1, reported.size(), reported::toString);
-    assertTrue(reported.get(0).contains(BEHAVIOUR + ": it has no receipts"), reported.get(0));
+    assertTrue(reported.getFirst().contains(BEHAVIOUR + ": it has no receipts"), reported.getFirst());
   }
 
   @Test
   void anUnknownNameFailsTheClass() {
     List<String> reported = reported(Mistaken.class, BEHAVIOUR, Status.FAILED);
     assertEquals(1, reported.size(), reported::toString);
-    assertTrue(reported.get(0).contains("aReceiptNamesItsMassage"), reported.get(0));
+    assertTrue(reported.getFirst().contains("aReceiptNamesItsMassage"), reported.getFirst());
   }
 
   /** The messages of all results of this status, of tests and classes. */

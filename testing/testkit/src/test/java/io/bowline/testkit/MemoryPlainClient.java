@@ -67,9 +67,9 @@ public final class MemoryPlainClient implements PlainClient {
     try (Subscription subscription =
         transport.subscribe(new SubscriptionSpec(topic, group, 1), new IgnoringListener())) {
       Patience.until("a message", () -> got.addAll(subscription.poll(1, Duration.ofMillis(50))));
-      assertTrue(subscription.accept(got.get(0)));
+      assertTrue(subscription.accept(got.getFirst()));
     }
-    RawMessage raw = got.get(0).raw();
+    RawMessage raw = got.getFirst().raw();
     StringBuilder text = new StringBuilder();
     raw.key().ifPresent(key -> text.append(shown(key)));
     raw.headers().forEach(each -> text.append('\n').append(each.name()).append(shown(each)));

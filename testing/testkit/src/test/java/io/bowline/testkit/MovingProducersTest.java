@@ -216,7 +216,7 @@ final class MovingProducersTest {
     List<SendResult> results = producer.sendAll(batch).join().results();
 
     assertEquals(2, topic.sendRoundAndGetSlowKeyLane(producer));
-    assertEquals(Outcome.CONFIRMED, results.get(0).outcome());
+    assertEquals(Outcome.CONFIRMED, results.getFirst().outcome());
     assertEquals(
         List.of(Outcome.REJECTED),
         results.stream().skip(1).map(SendResult::outcome).distinct().toList());

@@ -313,7 +313,7 @@ final class RenamedGroupIT {
     bowline.admin().ensure(TopicSpec.of(refunds).lanes(1));
     try (var service = startBesideBilling(refunds)) {
       ReliableConsumer consumer =
-          service.getBean(ListenerRegistry.class).consumers("invoices").get(0);
+          service.getBean(ListenerRegistry.class).consumers("invoices").getFirst();
       Patience.until(
           "it is held, or handles the order",
           () -> consumer.health().toString().contains("it waits") || hasInvoicingARow());
@@ -340,7 +340,7 @@ final class RenamedGroupIT {
   void inSpringOnlyTheListenersOwnStartLiftsTheHold() {
     runFormerRelease(Servers.kafka().address());
     try (var service = startInSpring("bowline.listener.from=newest")) {
-      assertHeld(service.getBean(ListenerRegistry.class).consumers("invoices").get(0), "<id>.from");
+      assertHeld(service.getBean(ListenerRegistry.class).consumers("invoices").getFirst(), "<id>.from");
     }
     try (var service = startInSpring("bowline.listeners.invoices.from=oldest")) {
       Patience.until("it has handled the order", this::hasInvoicingARow);

@@ -50,7 +50,7 @@ class JsonDeadLettersTest {
         assertEquals("roaster mourner", roaster.group() + " " + mourner.group());
       }
     }
-    Outgoing letter = broker.stored("dead").get(0);
+    Outgoing letter = broker.stored("dead").getFirst();
     assertEquals("1", letter.headers().get("bowline-dead-attempts"));
     String reason = String.valueOf(letter.headers().get("bowline-dead-reason"));
     assertTrue(reason.contains("null value for a primitive long at line 1, column 17"), reason);

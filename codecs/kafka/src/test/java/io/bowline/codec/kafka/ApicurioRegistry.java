@@ -17,7 +17,7 @@ final class ApicurioRegistry implements AutoCloseable {
   /** Where the build of the long tier unpacks it. */
   private static final Path JARS = Path.of("target", "registry").toAbsolutePath();
 
-  private final int port = FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).getFirst();
   private final ServerWorkspace folder = ServerWorkspace.create("registry");
   private final ServerProcess process;
 

@@ -128,7 +128,7 @@ final class KafkaCodecTest {
     producer.send(order().headers(earlier).body("arabica", codec)).join();
 
     Patience.until("it is handled", () -> !received.isEmpty());
-    Headers seen = SerializerHeaders.toKafkaHeaders(received.get(0).raw().headers());
+    Headers seen = SerializerHeaders.toKafkaHeaders(received.getFirst().raw().headers());
     assertEquals(Format.ofSerializer(plain), Format.ofSerializer(seen));
   }
 
@@ -308,7 +308,7 @@ final class KafkaCodecTest {
     producer.send(order().withoutBody()).join();
 
     Patience.until("it is dead", () -> !deadLetters().isEmpty());
-    String reason = String.valueOf(deadLetters().get(0).headers().get(DeadLetterHeaders.REASON));
+    String reason = String.valueOf(deadLetters().getFirst().headers().get(DeadLetterHeaders.REASON));
     assertTrue(reason.contains("it is a tombstone"), reason);
   }
 

@@ -113,7 +113,7 @@ final class PlainKafkaClientsIT {
     }
 
     assertEquals(List.of("1", "3"), read);
-    assertEquals("1", letters.get(0).headers().get(DeadLetterHeaders.ATTEMPTS));
+    assertEquals("1", letters.getFirst().headers().get(DeadLetterHeaders.ATTEMPTS));
   }
 
   @Test

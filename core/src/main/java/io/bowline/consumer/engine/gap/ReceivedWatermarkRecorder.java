@@ -61,8 +61,8 @@ public final class ReceivedWatermarkRecorder {
         throttledLog.warn(
             "The log of what {} sent to {} cannot be written; the next watermark repeats the"
                 + " value. Messages are not affected",
-            LogSafeText.formatName(marks.get(0).chain().source()),
-            marks.get(0).chain().topic(),
+            LogSafeText.formatName(marks.getFirst().chain().source()),
+            marks.getFirst().chain().topic(),
             failure);
       }
     }

@@ -226,7 +226,7 @@ public final class UnacknowledgedCommits {
       public boolean awaitEndOfHold() {
         Hold current = hold;
         try {
-          while (messages.get(0).lane.isOpen()) {
+          while (messages.getFirst().lane.isOpen()) {
             if (current == null || machine.await(current.lifted, LANE_CHECK_INTERVAL)) {
               return true;
             }

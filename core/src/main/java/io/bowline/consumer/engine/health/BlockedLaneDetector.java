@@ -153,7 +153,7 @@ final class BlockedLaneDetector {
       }
       lane.lastCongestedNanos = nowNanos;
       List<KeyMessageCount> keys = groupByKeyLargestFirst(lane);
-      KeyMessageCount largest = keys.get(0);
+      KeyMessageCount largest = keys.getFirst();
       if (hasIdleHandlers
           && (congestion.full || congestion.paced)
           && largest.fillsMostOfLane(lane)) {

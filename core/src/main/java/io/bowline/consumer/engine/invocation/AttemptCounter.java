@@ -48,7 +48,7 @@ public final class AttemptCounter {
     List<AttemptKey> keys = toAttemptKeys(call.messages());
     List<Integer> counts = incrementStoredCounts(keys);
     if (keys.size() == 1) {
-      int before = counts.get(0) - 1;
+      int before = counts.getFirst() - 1;
       inFlight.attempts.setAttemptsCountedByStore(before + 1);
       if (!retry.allowsAfter(before)) {
         inFlight.attempts.setAttemptsCountedByStore(before);
@@ -105,7 +105,7 @@ public final class AttemptCounter {
           "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
               + " counted",
           operationName,
-          messages.get(0).describeForLog(),
+          messages.getFirst().describeForLog(),
           failure);
     }
   }

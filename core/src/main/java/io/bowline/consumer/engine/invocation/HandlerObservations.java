@@ -55,7 +55,7 @@ public final class HandlerObservations {
     for (InFlightMessage message : call.messages()) {
       watched.add(startProcessingObservation(message.messageForNextAttempt()));
     }
-    Watched first = watched.get(0);
+    Watched first = watched.getFirst();
     CompletionStage<?> stage = null;
     Throwable thrown = null;
     Watched.Scope scope = first == null ? () -> {} : first.openScope();

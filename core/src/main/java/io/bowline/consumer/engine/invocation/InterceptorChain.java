@@ -43,14 +43,14 @@ public record InterceptorChain(
           0,
           List.of(message),
           one -> begun.add(HandlerAdapter.requireStage(handler.handle(message), message)));
-      return begun.get(0);
+      return begun.getFirst();
     } catch (Exception | Error failure) {
       if (begun.isEmpty()) {
         throw failure;
       }
       // The work is running, and a retry must not overlap with it.
       return begun
-          .get(0)
+          .getFirst()
           .handle((value, own) -> failure)
           .thenCompose(CompletableFuture::failedStage);
     }

@@ -186,7 +186,7 @@ final class RetryKeyLease implements InFlightMessage.DeliverySource {
   synchronized Optional<String> takeKeyOutOfTurn() {
     boolean was = outOfTurn;
     outOfTurn = false;
-    return was ? Optional.ofNullable(messages().get(0).delivery.orderKey()) : Optional.empty();
+    return was ? Optional.ofNullable(messages().getFirst().delivery.orderKey()) : Optional.empty();
   }
 
   /**

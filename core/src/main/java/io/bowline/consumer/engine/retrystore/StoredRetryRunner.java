@@ -309,7 +309,7 @@ final class StoredRetryRunner {
       // If earlier messages were readable they are handled, and the next lease begins with the
       // unreadable one.
       if (lease.messages().isEmpty()) {
-        postponeUnreadable(lease, leased.messages().get(0), unreadable);
+        postponeUnreadable(lease, leased.messages().getFirst(), unreadable);
         return;
       }
     }

@@ -75,7 +75,7 @@ public final class HandlerInvocation {
       messages.addAll(addedMessages);
     } catch (OutOfMemoryError scarce) {
       if (sourceQueue != queue) {
-        otherQueuesInBatch.remove(otherQueuesInBatch.size() - 1);
+        otherQueuesInBatch.removeLast();
       }
       throw scarce;
     }

@@ -85,7 +85,7 @@ public record KeyQueueOperations(
       }
     }
     while (otherQueues.size() > unfinishedCount) {
-      otherQueues.remove(otherQueues.size() - 1);
+      otherQueues.removeLast();
     }
     readyKeys.add(otherQueues);
     otherQueues.clear();

@@ -118,7 +118,7 @@ public final class KeyScheduler {
       for (InFlightMessage inFlight : queue.messages) {
         left -= inFlight.sizeBytes;
         if (!first.isEmpty()
-            && (first.size() >= maxMessages || left < 0 || inFlight.lane != first.get(0).lane)) {
+            && (first.size() >= maxMessages || left < 0 || inFlight.lane != first.getFirst().lane)) {
           break;
         }
         first.add(inFlight);

@@ -339,7 +339,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
               this,
               heldLease,
               run,
-              queue.destinationOfRow(run.get(0).id()),
+              queue.destinationOfRow(run.getFirst().id()),
               threadsForCurrentLoad().batchSendExecutor());
     }
   }

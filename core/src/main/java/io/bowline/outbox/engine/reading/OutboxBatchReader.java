@@ -129,7 +129,7 @@ public final class OutboxBatchReader {
       seeks.forEach(
           seek -> maxLanesPerReadByLane[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
       if (seeks.size() == 1) {
-        readAtNanosByLane[seeks.get(0).lease().lane()] =
+        readAtNanosByLane[seeks.getFirst().lease().lane()] =
             nanoClock.getAsLong() + OutboxReadScheduler.MAX_POLL_PAUSE_NANOS;
       }
       // The read has failed. Each search for other keys gets an empty answer, since an

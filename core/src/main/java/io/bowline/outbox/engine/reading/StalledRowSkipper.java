@@ -178,7 +178,7 @@ final class StalledRowSkipper {
     long position = skippedRows.lastSkippedRowId();
     Long sum = answer.sumOfIds();
     if ((sum != null && sum != skippedRows.sumOfIds())
-        || (position > 0 && !rows.isEmpty() && rows.get(0).id() == position)) {
+        || (position > 0 && !rows.isEmpty() && rows.getFirst().id() == position)) {
       skippedRows.rewind(nextRewindSteps);
       nextRewindSteps = Math.min(4 * nextRewindSteps, SkippedRowTracker.MAX_REWIND_POINTS);
       lastReadSkippedAll = false;

@@ -57,7 +57,7 @@ final class RelayObservations {
     ObservationTimers timers = telemetry.timers();
     return timers == null || messages.isEmpty()
         ? send.get()
-        : runTimed(timers, messages.get(0).message().topic(), send, List::size);
+        : runTimed(timers, messages.getFirst().message().topic(), send, List::size);
   }
 
   private static <T> T runTimed(

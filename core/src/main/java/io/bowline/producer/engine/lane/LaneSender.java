@@ -233,7 +233,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
   @Override
   @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public void offer(List<LaneSend> sends) {
-    LaneSend.LaneRouting by = sends.get(0).routing();
+    LaneSend.LaneRouting by = sends.getFirst().routing();
     for (LaneSend send : sends) {
       send.digest = digests.of(send.message.body());
     }

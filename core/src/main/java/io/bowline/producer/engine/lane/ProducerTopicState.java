@@ -119,7 +119,7 @@ final class ProducerTopicState {
       LaneWindowUsage share =
           allLanes.isEmpty()
               ? LaneWindowUsage.ofFirstLane()
-              : allLanes.get(0).windowUsage.ofLane(allLanes.size());
+              : allLanes.getFirst().windowUsage.ofLane(allLanes.size());
       LaneId id = new LaneId(name, allLanes.size());
       LaneSender lane =
           new LaneSender(id, dispatcher, new KeySendQueueCache(memory, keyOptions.get()), share);

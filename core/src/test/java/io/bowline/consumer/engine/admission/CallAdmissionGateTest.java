@@ -470,7 +470,7 @@ class CallAdmissionGateTest {
     while (gate.isCircuitOpen()) {
       now += 40 * SECOND;
       runTimers();
-      String name = gone.get(gone.size() - 1);
+      String name = gone.getLast();
       assertTrue(asks(gate, Objects.requireNonNull(calls.get(name)), name));
       gate.onCallEnded(Objects.requireNonNull(calls.get(name)), down);
     }

@@ -41,7 +41,7 @@ class RunnableMessageCounterTest {
   @Test
   void aWaitingMessageBlocksOnlyTheLaterOnesOfItsKey() {
     List<InFlightMessage> messages = arrive("aabbc--");
-    messages.get(0).attempts.blockKey();
+    messages.getFirst().attempts.blockKey();
     messages.get(2).awaitsRetryStore = true;
     messages.get(5).attempts.blockKey();
 
@@ -60,7 +60,7 @@ class RunnableMessageCounterTest {
 
   @Test
   void aLaneFullOfAFailingKeyIsStarvedWhileItHasRoomAndHandlersLackWork() {
-    arrive("aaab").get(0).attempts.blockKey();
+    arrive("aaab").getFirst().attempts.blockKey();
     assertTrue(isStarved(NOW));
 
     lane.roomForMessages = 0;
@@ -72,7 +72,7 @@ class RunnableMessageCounterTest {
 
   @Test
   void aLongCallBlocksItsKeyAsARetryDoes() {
-    arrive("aaa").get(0).toggleRunning();
+    arrive("aaa").getFirst().toggleRunning();
 
     assertFalse(isStarved(NOW));
     assertFalse(isStarved(NOW.plusSeconds(5)));

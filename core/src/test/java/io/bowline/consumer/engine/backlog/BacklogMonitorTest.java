@@ -110,7 +110,7 @@ class BacklogMonitorTest {
     Await.until("it is not known", () -> Double.isNaN(watch.backlogMessages()));
     awaitMoreQuestions();
     assertEquals(1, warnings().size());
-    String said = warnings().get(0).getFormattedMessage();
+    String said = warnings().getFirst().getFormattedMessage();
     assertTrue(said.contains("billing of orders") && said.contains("add namesrv"), said);
     answers = true;
     Await.until("it is known again", () -> watch.backlogMessages() >= 1);

@@ -195,7 +195,7 @@ class JoinedQueuesTest {
   @Test
   void keysAtTheGateJoinABatchIfTheyFit() {
     gate.pause("maintenance");
-    arrive("abcde").get(0).attempts.limitBatchSizeTo(1);
+    arrive("abcde").getFirst().attempts.limitBatchSizeTo(1);
     while (steps.readyKeys().hasWaitingQueue()) {
       assertFalse(gate.tryAdmit(unfilled(), steps::schedule));
     }
@@ -262,7 +262,7 @@ class JoinedQueuesTest {
     fail(next(), new IllegalStateException("no such customer"), true);
     assertEquals(List.of("ab", "cd"), calls());
 
-    arrive("e").get(0).attempts.limitBatchSizeTo(1);
+    arrive("e").getFirst().attempts.limitBatchSizeTo(1);
     assertFalse(
         batches.tryHandleFailure(next(), postponed, true), "a probe gets a back-off of its own");
   }

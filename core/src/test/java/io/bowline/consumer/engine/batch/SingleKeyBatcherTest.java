@@ -94,9 +94,9 @@ class SingleKeyBatcherTest {
   @Test
   void aBatchHasTheAvailableMessagesUpToItsLimit() {
     List<InFlightMessage> works = List.of(work("a"), work("a"), work("a"), work("a"), work("a"));
-    KeyQueue queue = scheduler.add(works.get(0)).orElseThrow();
+    KeyQueue queue = scheduler.add(works.getFirst()).orElseThrow();
     works.subList(1, 5).forEach(scheduler::add);
-    assertSame(works.get(0), front(queue));
+    assertSame(works.getFirst(), front(queue));
     assertEquals(works.subList(1, 3), followers(queue));
     finish(queue);
     assertSame(works.get(3), front(queue));
@@ -129,7 +129,7 @@ class SingleKeyBatcherTest {
   @Test
   void aSplitBatchRunsOneByOneInOrder() {
     List<InFlightMessage> works = List.of(work("a"), work("a"), work("a"));
-    KeyQueue queue = scheduler.add(works.get(0)).orElseThrow();
+    KeyQueue queue = scheduler.add(works.getFirst()).orElseThrow();
     works.subList(1, 3).forEach(scheduler::add);
     HandlerInvocation failed = call(queue);
     InFlightMessage later = work("a");
@@ -195,7 +195,7 @@ class SingleKeyBatcherTest {
   void aPostponedBatchUsesNoAttemptsAndItsFirstMessageCountsTheDeferral() {
     InFlightMessage first = work("a");
     InFlightMessage second = work("a");
-    KeyQueue queue = scheduler.add(List.of(first, second)).get(0);
+    KeyQueue queue = scheduler.add(List.of(first, second)).getFirst();
 
     assertTrue(
         batches.tryHandleFailure(call(queue), new Postponed("the database is read-only"), true));

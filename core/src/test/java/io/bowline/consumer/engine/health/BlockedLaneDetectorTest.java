@@ -230,7 +230,7 @@ class BlockedLaneDetectorTest {
     }
     at(0);
     List<String> reasons = at(2).lines().toList();
-    assertSays("lane 0 waits for key 'a\\x0ab" + "c".repeat(97) + "…',", reasons.get(0));
+    assertSays("lane 0 waits for key 'a\\x0ab" + "c".repeat(97) + "…',", reasons.getFirst());
     assertEquals(List.of("3 more lanes wait for a key"), reasons.subList(5, reasons.size()));
   }
 }

@@ -88,7 +88,7 @@ class DedupeClaimTrackerTest {
     assertNull(claims.completeClaim(inFlight, null));
     claims.extendClaims();
     assertEquals(Map.of("m", MemoryDedupe.DONE), store.states);
-    assertEquals("done m", store.calls.get(store.calls.size() - 1));
+    assertEquals("done m", store.calls.getLast());
   }
 
   @Test

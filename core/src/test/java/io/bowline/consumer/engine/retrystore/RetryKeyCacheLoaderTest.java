@@ -107,13 +107,13 @@ class RetryKeyCacheLoaderTest {
         });
     lanes.claimLanesAndLoadKeys();
     assertTrue(known(0).isCompleteFor(second));
-    assertFalse(known(0).isCompleteFor(late.get(0)));
+    assertFalse(known(0).isCompleteFor(late.getFirst()));
     assertNotEquals(Long.MAX_VALUE, lanes.nextLoadNanos());
 
     store.repair();
     lanes.claimLanesAndLoadKeys();
 
-    assertTrue(known(0).isCompleteFor(late.get(0)));
+    assertTrue(known(0).isCompleteFor(late.getFirst()));
     assertEquals(List.of("a", "b"), keysOf(0));
   }
 

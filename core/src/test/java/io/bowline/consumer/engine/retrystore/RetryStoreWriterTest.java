@@ -309,9 +309,9 @@ class RetryStoreWriterTest {
         Stream.of(texts).map(text -> member.arrive(LANE, text)).toList();
     member.keyLoader.recordArrivals(messages, false, 1);
     return new ArrivedKey(
-        member.queueOperations.scheduler().add(messages).get(0),
-        messages.get(0),
-        Objects.requireNonNull(member.keyLoader.storedKeysOf(messages.get(0).lane)));
+        member.queueOperations.scheduler().add(messages).getFirst(),
+        messages.getFirst(),
+        Objects.requireNonNull(member.keyLoader.storedKeysOf(messages.getFirst().lane)));
   }
 
   /** They arrive, and go to the writer because their key has, or may have, stored messages. */

@@ -89,7 +89,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aKeyWhoseDeadLetterFailsIsLeftToOtherMembersForAMomentAfterTwoMinutes() {
-    failDeadLetter(leased("a1").get(0));
+    failDeadLetter(leased("a1").getFirst());
     for (int second = 1; second < 120; second++) {
       roundAfter(SECOND);
     }
@@ -104,10 +104,10 @@ class StoredRetryRunnerTest {
 
   @Test
   void deadLettersThatFailOneAfterAnotherDoNotProlongThePauseOfLeasing() {
-    failDeadLetter(leased("a1").get(0));
+    failDeadLetter(leased("a1").getFirst());
     roundAfter(SECOND);
     member.storeElsewhere(0, "b1");
-    failDeadLetter(roundAfter(SECOND).get(0));
+    failDeadLetter(roundAfter(SECOND).getFirst());
     for (int second = 3; second < 123; second++) {
       assertEquals(List.of(), roundAfter(SECOND));
     }
@@ -152,7 +152,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aFailedSaveIsRepeatedAtTheNextRenewal() {
-    handle(leased("a1").get(0));
+    handle(leased("a1").getFirst());
     store.runBefore("update", SteppedMember::timeOut);
     round();
     round();
@@ -184,13 +184,13 @@ class StoredRetryRunnerTest {
   void aLeaseCountsFromBeforeItWasRequested() {
     store.runAfter("lease", () -> member.pass(USABLE));
 
-    assertFalse(start(leased("a1").get(0)));
+    assertFalse(start(leased("a1").getFirst()));
     assertEquals(1, wakes.get(), "it is released at once");
   }
 
   @Test
   void aRenewalCountsFromBeforeItWasRequested() {
-    InFlightMessage message = leased("a1").get(0);
+    InFlightMessage message = leased("a1").getFirst();
     store.runAfter("update", () -> member.pass(USABLE));
 
     roundAfter(SECOND);
@@ -225,7 +225,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aKeyIsNotStartedAgainWhileTheCallOfAnExpiredLeaseRuns() {
-    InFlightMessage hanging = leased("a1", "a2").get(0);
+    InFlightMessage hanging = leased("a1", "a2").getFirst();
     start(hanging);
     store.runBefore("lease", () -> store.advance(HOUR));
     assertEquals(List.of(), roundAfter(SECOND));
@@ -238,12 +238,12 @@ class StoredRetryRunnerTest {
   @Test
   void aPauseKeepsTheLeaseUntilTheRunningCallHasEnded() {
     List<InFlightMessage> messages = leased("a1", "a2");
-    start(messages.get(0));
+    start(messages.getFirst());
     member.components.gate().pause("maintenance");
     roundAfter(SECOND);
     assertEquals(0, member.handleElsewhere());
 
-    messages.get(0).finish(ProcessingOutcome.HANDLED);
+    messages.getFirst().finish(ProcessingOutcome.HANDLED);
     round();
 
     assertEquals(List.of("a2"), member.stored("a"));
@@ -252,7 +252,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aSuspendedMemberReleasesItsKeysAndLeasesThemAgainLater() {
-    InFlightMessage waiting = leased("a1").get(0);
+    InFlightMessage waiting = leased("a1").getFirst();
 
     runner.setSuspended(true);
     assertEquals(List.of(), roundAfter(SECOND));
@@ -265,7 +265,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aClosingMemberStartsNoFurtherMessage() {
-    InFlightMessage waiting = leased("a1").get(0);
+    InFlightMessage waiting = leased("a1").getFirst();
 
     runner.close();
 
@@ -287,7 +287,7 @@ class StoredRetryRunnerTest {
   void aLockedKeyStopsNoOther() {
     member.storeElsewhere(0, "a1");
     List<InFlightMessage> messages = leased("b1");
-    String locked = lease(messages.get(0)).storedQueueId;
+    String locked = lease(messages.getFirst()).storedQueueId;
     store.before =
         (method, arguments) -> {
           if (method.equals("update")
@@ -313,14 +313,14 @@ class StoredRetryRunnerTest {
     assertEquals(List.of("a1", "b1"), texts(messages));
     assertEquals(List.of(), roundAfter(SECOND));
 
-    handle(messages.get(0));
+    handle(messages.getFirst());
 
     assertEquals(List.of("c1"), texts(round()));
   }
 
   @Test
   void theNextRoundIsDueWhenALeaseMustBeRenewedOrAKeyIsDue() {
-    InFlightMessage message = leased("a1").get(0);
+    InFlightMessage message = leased("a1").getFirst();
     assertEquals(SECOND.toNanos(), runner.saveProgressAndLeaseKeys());
 
     Duration delay = Duration.ofMillis(300);
@@ -361,12 +361,12 @@ class StoredRetryRunnerTest {
   @Test
   void moreMessagesAreLeasedWhileAllAreOutOfTurn() {
     Wait later = new Wait(Optional.of(HOUR), "");
-    lease(leased("a1", "a2", "a3", "a4").get(0)).endOutOfTurn(later);
+    lease(leased("a1", "a2", "a3", "a4").getFirst()).endOutOfTurn(later);
 
     List<InFlightMessage> all = round();
     assertEquals(List.of("a1", "a2", "a3", "a4"), texts(all));
 
-    lease(all.get(0)).endOutOfTurn(later);
+    lease(all.getFirst()).endOutOfTurn(later);
     assertEquals(List.of(), roundAfter(SECOND), "the awaited message is not stored yet");
   }
 
@@ -386,19 +386,19 @@ class StoredRetryRunnerTest {
   @Test
   void aSkippedMessageLosesItsEditAndJoinsNoBatch() {
     Wait parked = new Wait(Optional.empty(), "no such customer");
-    InFlightMessage original = leased("a1", "a2").get(0);
+    InFlightMessage original = leased("a1", "a2").getFirst();
     String id = original.message.id();
     lease(original).endAfterFailure(original, parked);
     round();
     assertTrue(member.keys().edit("a", id, "worse".getBytes(UTF_8)));
-    InFlightMessage edited = roundAfter(SECOND).get(0);
+    InFlightMessage edited = roundAfter(SECOND).getFirst();
     assertEquals("worse", edited.message.text());
     lease(edited).endAfterFailure(edited, parked);
     round();
 
     assertTrue(member.keys().skip("a", id));
 
-    InFlightMessage skipped = roundAfter(SECOND).get(0);
+    InFlightMessage skipped = roundAfter(SECOND).getFirst();
     assertEquals("a1", skipped.message.text());
     assertTrue(lease(skipped).isSkippedByOperator(skipped));
     assertEquals(1, skipped.attempts.batchSizeLimit());
@@ -406,7 +406,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aDeadLetterEndsItsLeaseAndOnlyItsDuplicatesAreSkipped() {
-    InFlightMessage failed = leased("a1", "a2", "a1").get(0);
+    InFlightMessage failed = leased("a1", "a2", "a1").getFirst();
 
     failed.finish(ProcessingOutcome.DEAD_LETTERED);
 
@@ -414,7 +414,7 @@ class StoredRetryRunnerTest {
     List<InFlightMessage> rest = round();
     assertEquals(List.of("a2", "a1"), texts(rest));
     assertEquals(
-        List.of(false, true), rest.stream().map(lease(rest.get(0))::isSkippedByOperator).toList());
+        List.of(false, true), rest.stream().map(lease(rest.getFirst())::isSkippedByOperator).toList());
   }
 
   @Test
@@ -435,14 +435,14 @@ class StoredRetryRunnerTest {
     List<InFlightMessage> rest = round();
     assertEquals(
         List.of(false, true, false),
-        rest.stream().map(lease(rest.get(0))::isSkippedByOperator).toList());
+        rest.stream().map(lease(rest.getFirst())::isSkippedByOperator).toList());
   }
 
   @Test
   void aLeasedMessageContinuesWithItsStoredAttempts() {
     member.storeElsewhere(0, "a", List.of(content("a1").tried(2, 0)));
 
-    InFlightMessage message = round().get(0);
+    InFlightMessage message = round().getFirst();
 
     assertEquals(3, message.messageForNextAttempt().attempt());
     assertFalse(message.deliverySource.isBroker());
@@ -455,7 +455,7 @@ class StoredRetryRunnerTest {
 
     List<InFlightMessage> readable = round();
     assertEquals(List.of("a1"), texts(readable));
-    handle(readable.get(0));
+    handle(readable.getFirst());
 
     assertEquals(List.of(), round());
     round();

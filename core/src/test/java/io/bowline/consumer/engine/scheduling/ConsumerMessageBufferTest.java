@@ -45,7 +45,7 @@ class ConsumerMessageBufferTest {
     InFlightMessage kept = arrives(held, 2, 5);
     List<AssignedLaneState> removed = held.removeLanes(Set.of(1, 7));
     assertEquals(1, removed.size());
-    assertFalse(removed.get(0).isOpen());
+    assertFalse(removed.getFirst().isOpen());
     assertEquals(1, held.messageCount());
     held.removeSettled(gone);
     assertEquals(1, held.messageCount());

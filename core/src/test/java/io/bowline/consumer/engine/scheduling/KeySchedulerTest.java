@@ -244,7 +244,7 @@ class KeySchedulerTest {
     first.sizeBytes = 10;
     second.sizeBytes = 10;
     assertEquals(1, idle.size());
-    KeyQueue queue = idle.get(0);
+    KeyQueue queue = idle.getFirst();
 
     assertEquals(List.of(first, second), scheduler.peekFirstMessages(queue, 9, 99));
     assertEquals(List.of(first, second), scheduler.peekFirstMessages(queue, 2, 20));

@@ -61,7 +61,7 @@ public final class OneLaneOutbox extends EmptyOutbox {
     }
 
     public void set(TopicBrokerPlacement.MoveState state) {
-      all = List.of(all.get(0).withState(state, null));
+      all = List.of(all.getFirst().withState(state, null));
     }
   }
 
@@ -93,7 +93,7 @@ public final class OneLaneOutbox extends EmptyOutbox {
 
   /** As after a restore: the last row is gone, and its id is assigned again. */
   void loseLastRow() {
-    rows.remove(rows.size() - 1);
+    rows.removeLast();
     ids--;
   }
 

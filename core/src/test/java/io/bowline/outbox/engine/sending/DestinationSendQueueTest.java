@@ -76,7 +76,7 @@ final class DestinationSendQueueTest {
       handOvers.add(new Row(id));
     }
     assertTrue(handOvers.hasUnsentMessages());
-    threads.remove(0).run();
+    threads.removeFirst().run();
     assertFalse(handOvers.hasUnsentMessages());
   }
 

@@ -122,7 +122,7 @@ final class OutboxLaneQueueTest {
     queue.add(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
     for (long expected : List.of(3L, 6L, 7L)) {
       queue.recordConfirm(queue.confirmedRows().count() == 0 ? 5 : lastSent);
-      lastSent = sent(0).get(0);
+      lastSent = sent(0).getFirst();
       assertEquals(expected, lastSent);
     }
   }
@@ -149,7 +149,7 @@ final class OutboxLaneQueueTest {
     queue.recordRefusal(1, "too large");
     queue.add(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
     assertEquals(List.of(), sent(1_000));
-    OutboxLaneQueue.RefusedRow refused = queue.refusedRows().get(0);
+    OutboxLaneQueue.RefusedRow refused = queue.refusedRows().getFirst();
     assertEquals("too large", refused.reason());
     queue.removeParked(refused);
     assertEquals(List.of(), queue.refusedRows());
@@ -409,7 +409,7 @@ final class OutboxLaneQueueTest {
     List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
     lane.add(rows);
     for (int i = 0; i < 6; i++) {
-      lane.recordFailure(lane.takeRowsOfNextKey(0).get(0).id(), SECOND);
+      lane.recordFailure(lane.takeRowsOfNextKey(0).getFirst().id(), SECOND);
     }
 
     Map<Long, KeyOrDestination> evicted = evict(lane, offline);
@@ -422,7 +422,7 @@ final class OutboxLaneQueueTest {
   }
 
   private void assertNext(long id, boolean sentBefore) {
-    OutboxRow next = queue.takeRowsOfNextKey(SECOND).get(0);
+    OutboxRow next = queue.takeRowsOfNextKey(SECOND).getFirst();
     assertEquals(id, next.id());
     assertEquals(sentBefore, next.again());
   }

@@ -49,7 +49,7 @@ final class RelayDestinationTest {
     assertFalse(destination.tryAdmitSend(key("d"), 3 * SECOND - 1));
     assertTrue(destination.tryAdmitSend(key("d"), 3 * SECOND));
     assertFalse(destination.tryAdmitSend(key("e"), 4 * SECOND));
-    assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
+    assertTrue(reasons(4 * SECOND).getFirst().endsWith("no right"));
     destination.recordConfirm(4 * SECOND);
     assertTrue(
         destination.tryAdmitSend(key("e"), 4 * SECOND)
@@ -70,7 +70,7 @@ final class RelayDestinationTest {
     sends(1_000);
     assertTrue(destination.pauseIfStalled(3 * SECOND));
     assertEquals(List.of(), reasons(3 * SECOND));
-    assertTrue(reasons(11 * SECOND).get(0).contains("topic t have waited for 11 s"));
+    assertTrue(reasons(11 * SECOND).getFirst().contains("topic t have waited for 11 s"));
   }
 
   @Test
@@ -137,6 +137,6 @@ final class RelayDestinationTest {
     fails("b", 100 * SECOND);
     assertEquals(List.of(), reasons(101 * SECOND));
     fails("c", 103 * SECOND);
-    assertTrue(reasons(103 * SECOND).get(0).contains("have waited for 3 s"));
+    assertTrue(reasons(103 * SECOND).getFirst().contains("have waited for 3 s"));
   }
 }

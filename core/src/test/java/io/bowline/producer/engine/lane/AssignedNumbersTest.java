@@ -120,7 +120,7 @@ class AssignedNumbersTest {
   void theNumberOfAFailedRowOfARunComesAgainAndNoEarlierOne() {
     confirmed(1);
     LaneSend failed = admitted(2);
-    failed.pipelinePosition = KeyPipelinePosition.createPositions(2).get(0);
+    failed.pipelinePosition = KeyPipelinePosition.createPositions(2).getFirst();
     stored.assignNumber(failed);
     stored.decrementInFlight();
     stored.releaseNumber(failed, Outcome.REJECTED);

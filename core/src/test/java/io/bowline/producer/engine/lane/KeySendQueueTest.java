@@ -214,7 +214,7 @@ class KeySendQueueTest {
 
     @Test
     void aFailedOneThatWasStoredAfterAllIsNotSentAgain() {
-      LaneSend only = inFlight(1).get(0);
+      LaneSend only = inFlight(1).getFirst();
       pipelined.decrementInFlight();
       pipelined.addFailed(only, 7);
       assertEquals(7, pipelined.planResendAndGetDelayNanos());

@@ -93,7 +93,7 @@ class LaneSequenceAssignerTest {
   void voidedNumbersOfAConfirmedWatermarkAreNotRepeated() {
     confirmOne();
     List<LaneSend> four = begun(4); // 2, 3, 4, 5
-    chain.releaseNumber(four.get(0), Outcome.UNKNOWN);
+    chain.releaseNumber(four.getFirst(), Outcome.UNKNOWN);
     chain.releaseNumber(four.get(2), Outcome.UNKNOWN);
     LaneNumber both = reported(6, 3, 0, new Range(2, 2), new Range(4, 4));
     assertEquals(both, chain.numberForWatermark());

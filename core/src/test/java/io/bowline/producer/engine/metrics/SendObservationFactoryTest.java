@@ -55,7 +55,7 @@ final class SendObservationFactoryTest {
   @Test
   void aConfirmedSendReportsWhereItWent() {
     begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42"));
-    Observation.Context reported = observed.ended.get(0);
+    Observation.Context reported = observed.ended.getFirst();
     assertEquals("bowline.send", reported.getName());
     assertEquals("send orders", reported.getContextualName());
     assertNull(reported.getError());
@@ -77,8 +77,8 @@ final class SendObservationFactoryTest {
   void aFailureIsTheObservationsError() {
     SendException failure = failure(Outcome.UNKNOWN);
     begin(order).onFailed(failure);
-    assertSame(failure, observed.ended.get(0).getError());
-    assertEquals("unknown", Observed.reported(observed.ended.get(0)).get("bowline.outcome"));
+    assertSame(failure, observed.ended.getFirst().getError());
+    assertEquals("unknown", Observed.reported(observed.ended.getFirst()).get("bowline.outcome"));
   }
 
   @Test
@@ -87,7 +87,7 @@ final class SendObservationFactoryTest {
     send.onRetry();
     send.onFailed(failure(Outcome.REJECTED));
     assertEquals(List.of("bowline.retry"), observed.events);
-    assertEquals("rejected", Observed.reported(observed.ended.get(0)).get("bowline.outcome"));
+    assertEquals("rejected", Observed.reported(observed.ended.getFirst()).get("bowline.outcome"));
   }
 
   @Test
@@ -96,15 +96,15 @@ final class SendObservationFactoryTest {
     caller.scoped(() -> begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42")));
     assertSame(
         caller.getContext(),
-        Objects.requireNonNull(observed.ended.get(0).getParentObservation()).getContextView());
+        Objects.requireNonNull(observed.ended.getFirst().getParentObservation()).getContextView());
   }
 
   @Test
   void aUsersConventionTakesThePlaceOfOurs() {
     observed.registry.observationConfig().observationConvention(new OnlyTheTopic());
     begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42"));
-    assertEquals("mine", observed.ended.get(0).getName());
-    assertEquals(Map.of("topic", "orders"), Observed.reported(observed.ended.get(0)));
+    assertEquals("mine", observed.ended.getFirst().getName());
+    assertEquals(Map.of("topic", "orders"), Observed.reported(observed.ended.getFirst()));
   }
 
   private static final class OnlyTheTopic implements GlobalObservationConvention<SendContext> {

@@ -242,7 +242,7 @@ final class OwnSchemaIT {
     List<String> warnings = linesWith(log, HIDES);
     assertEquals(1, warnings.size(), warnings::toString);
     assertTrue(
-        warnings.get(0).matches(".*schema public hides .*schema messaging.*bowline_outbox.*"),
+        warnings.getFirst().matches(".*schema public hides .*schema messaging.*bowline_outbox.*"),
         warnings::toString);
   }
 

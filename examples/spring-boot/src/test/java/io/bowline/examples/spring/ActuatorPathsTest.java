@@ -54,7 +54,7 @@ final class ActuatorPathsTest {
     arguments.addAll(Replica.LISTENERS_ENDPOINT);
     arguments.add("--server.address=127.0.0.1");
     arguments.add("--bowline.address=memory://paths-" + port);
-    arguments.add("--server.port=" + ports.get(0));
+    arguments.add("--server.port=" + ports.getFirst());
     arguments.add("--management.server.port=" + port);
     if (ownPort) {
       arguments.add("--management.server.address=127.0.0.1");
@@ -65,7 +65,7 @@ final class ActuatorPathsTest {
             .run(arguments.toArray(String[]::new))) {
       ListenerRegistry listeners = service.getBean(ListenerRegistry.class);
       Patience.until("the listener runs", () -> !listeners.consumers("billing").isEmpty());
-      ReliableConsumer billing = listeners.consumers("billing").get(0);
+      ReliableConsumer billing = listeners.consumers("billing").getFirst();
       Request pause = new Request(port, base + "/bowlinelisteners/billing").post(PAUSE);
 
       assertEquals(401, pause.send().statusCode());

@@ -391,7 +391,7 @@ final class AlertDrillIT {
     }
 
     private void order(String customer, String product) {
-      Replica web = replicas.get(0);
+      Replica web = replicas.getFirst();
       Patience.until("its pool has connections", web::reachesDatabase);
       assertEquals(
           200, web.request("POST", "/customers/" + customer + "/orders?product=" + product));

@@ -95,7 +95,7 @@ final class DatabaseDrillIT {
       throws IOException {
     Path logs = Path.of("target", "database-drill", story + "-" + broker);
     shops.add(new WatchedShop(logs, folder.resolve("metrics"), broker, database));
-    return shops.get(shops.size() - 1);
+    return shops.getLast();
   }
 
   /**
@@ -280,7 +280,7 @@ final class DatabaseDrillIT {
     List<String> billedBefore = shop.order("ben");
     shop.awaitBilled();
     shop.service().setPaused(true);
-    String stillAtBroker = shop.order("cleo").get(0);
+    String stillAtBroker = shop.order("cleo").getFirst();
 
     shop.failOverTo(replica);
     shop.expectNoInvoice(billedBefore);
@@ -292,7 +292,7 @@ final class DatabaseDrillIT {
     String findings = recovery.compare(1);
     List<String> found = recovery.showMessagesOfVanishedOrders(findings);
     assertEquals(1, found.size(), found::toString);
-    assertTrue(found.get(0).contains(stillAtBroker), found::toString);
+    assertTrue(found.getFirst().contains(stillAtBroker), found::toString);
     shop.order("ben", "cleo");
     shop.awaitRecovery();
     recovery.steps.runPrinted(findings, "--since", 0);

@@ -128,6 +128,6 @@ final class ManagementPortTest {
   }
 
   private boolean isPaused() {
-    return listeners.consumers("billing").get(0).isPaused();
+    return listeners.consumers("billing").getFirst().isPaused();
   }
 }

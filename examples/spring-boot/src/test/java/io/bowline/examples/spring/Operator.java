@@ -156,7 +156,7 @@ final class Operator {
               .filter(line -> line.startsWith("  bowline ") && line.contains(words))
               .toList();
       assertEquals(1, commands.size(), output);
-      return type(commands.get(0), status);
+      return type(commands.getFirst(), status);
     }
 
     String runOnEachReplica(String command) {

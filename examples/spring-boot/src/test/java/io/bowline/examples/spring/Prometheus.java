@@ -41,7 +41,7 @@ final class Prometheus implements AutoCloseable {
           file_sd_configs: [{ files: [targets.yml], refresh_interval: 1s }]
       """;
 
-  private final int port = FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).getFirst();
   private final List<String> targets = new ArrayList<>();
   private final Path folder;
   private final Process process;

@@ -105,7 +105,7 @@ final class Replica implements AutoCloseable {
   }
 
   private int port() {
-    return ports.get(0);
+    return ports.getFirst();
   }
 
   int managementPort() {

@@ -132,7 +132,7 @@ final class ReplicasIT {
 
     /** Kubernetes sends no more requests to a pod that it stops; its listener still has work. */
     private void replaceOne() throws IOException {
-      Replica old = running.remove(0);
+      Replica old = running.removeFirst();
       Traffic traffic = new Traffic(List.copyOf(running));
       old.terminate();
       startReplica();
@@ -216,7 +216,7 @@ final class ReplicasIT {
             () -> bowline.admin().backlog("orders", "billing").messages() == 0);
         assertAllBilled();
         assertEquals(0, bowline.admin().backlog("orders.dead", letters).messages());
-        assertEquals(200, running.get(0).request("POST", "/customers/anna/orders?product=tea"));
+        assertEquals(200, running.getFirst().request("POST", "/customers/anna/orders?product=tea"));
         Patience.until(
             "it is a dead letter",
             () -> bowline.admin().backlog("orders.dead", letters).messages() == 1);

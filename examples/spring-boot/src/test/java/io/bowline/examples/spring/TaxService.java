@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Bean;
  * A dependency of billing, which can be down, can fail, and can leave requests without an answer.
  */
 final class TaxService implements AutoCloseable {
-  private final int port = FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).getFirst();
   private volatile boolean answers = true;
   private volatile int status = 200;
   private HttpServer server = listen();

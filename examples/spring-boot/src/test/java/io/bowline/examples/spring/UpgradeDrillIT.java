@@ -151,7 +151,7 @@ final class UpgradeDrillIT {
     /** Like Kubernetes, it stops a replica when its successor is ready. */
     void replaceOldest(String classPath) throws IOException {
       addReplica(classPath);
-      Replica oldest = running.remove(0);
+      Replica oldest = running.removeFirst();
       orders.exclude(oldest);
       oldest.terminate();
       assertBothWork();

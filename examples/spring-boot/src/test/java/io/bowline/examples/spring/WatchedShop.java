@@ -144,11 +144,11 @@ final class WatchedShop {
   }
 
   void stopService() {
-    running.remove(0).terminate();
+    running.removeFirst().terminate();
   }
 
   Replica service() {
-    return running.get(0);
+    return running.getFirst();
   }
 
   boolean hasSender() {

@@ -256,7 +256,7 @@ final class ShopIT {
   @Test
   @Tag("long")
   void theTesterKeepsWaitingWhileMongoDbIsDown() {
-    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().get(0));
+    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().getFirst());
     try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
       String address = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
       try (var context =
@@ -305,7 +305,7 @@ final class ShopIT {
 
   @Test
   void aListenerGivesUpAServerThatHangsAfterTheTimeoutOfTheInbox() {
-    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().get(0));
+    ServerAddress server = new ServerAddress(new ConnectionString(address).getHosts().getFirst());
     try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
       String proxied = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
       try (var context =

@@ -395,13 +395,13 @@ final class KafkaAccessResolver {
   private ClientSetting requireSameForAllClients(String key, String suggestedProperty) {
     List<ClientSetting> set = settingsNamed(key).toList();
     for (ClientSetting other : set) {
-      if (!other.value.equals(set.get(0).value)) {
+      if (!other.value.equals(set.getFirst().value)) {
         throw new IllegalStateException(
             "%s and %s differ, and Bowline uses one connection. Set %s, or declare a bean of type Bowline for each"
-                .formatted(set.get(0), other, suggestedProperty));
+                .formatted(set.getFirst(), other, suggestedProperty));
       }
     }
-    return set.get(0);
+    return set.getFirst();
   }
 
   private Stream<ClientSetting> settingsNamed(String key) {

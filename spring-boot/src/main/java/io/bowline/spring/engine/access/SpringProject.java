@@ -58,7 +58,7 @@ public enum SpringProject {
 
   private static Optional<SpringProject> findOnlyMatch(Predicate<SpringProject> test) {
     List<SpringProject> found = Stream.of(values()).filter(test).toList();
-    return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
+    return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
   }
 
   public BootPropertyReader properties(Environment environment) {

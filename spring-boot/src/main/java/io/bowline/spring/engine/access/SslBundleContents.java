@@ -105,13 +105,13 @@ final class SslBundleContents {
         Optional.ofNullable(bundle.getKey().getPassword())
             .or(() -> Optional.ofNullable(bundle.getStores().getKeyStorePassword()))
             .orElse("");
-    Key found = store.getKey(aliases.get(0), password.toCharArray());
+    Key found = store.getKey(aliases.getFirst(), password.toCharArray());
     if (found.getEncoded() == null) {
       throw tlsSettingsError(
           "its key cannot leave its store. Use a key in a PEM or PKCS12 file", null);
     }
     privateKey = found;
-    certificateChain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
+    certificateChain.addAll(List.of(store.getCertificateChain(aliases.getFirst())));
   }
 
   /**

@@ -62,7 +62,7 @@ final class TestContextBrokerIsolation {
     if (!isLoadingCachedTestContext()) {
       return requested;
     }
-    String name = requested.parseAddress().hosts(0).get(0);
+    String name = requested.parseAddress().hosts(0).getFirst();
     if (BROKER_NAMES_IN_USE.add(name)) {
       return new BrokerAccessSettings(
           requested.address(), requested.properties(), () -> BROKER_NAMES_IN_USE.remove(name));

@@ -136,7 +136,7 @@ public final class ServiceTopicAuditor {
     List<Audited> topics = ofOneBroker.stream().map(one -> one.use.audited).toList();
     int done = 0;
     try {
-      Bowline broker = ofOneBroker.get(0).broker.get();
+      Bowline broker = ofOneBroker.getFirst().broker.get();
       if (skipIfInMemory(broker)) {
         return;
       }

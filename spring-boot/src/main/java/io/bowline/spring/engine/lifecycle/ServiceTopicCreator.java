@@ -316,7 +316,7 @@ public final class ServiceTopicCreator {
    */
   private void createTopic(
       BrokerAdmin admin, List<TopicRequirement> usesOfTopic, Executor inOrder) {
-    TopicRequirement first = usesOfTopic.get(0);
+    TopicRequirement first = usesOfTopic.getFirst();
     String topic = first.spec().topic();
     Provisioning found = admin.plan(TopicSpec.of(topic).lanes(first.spec().lanes()));
     boolean isNew = !found.parts(State.MISSING).isEmpty();

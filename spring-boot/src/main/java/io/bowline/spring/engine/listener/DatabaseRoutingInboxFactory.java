@@ -27,7 +27,7 @@ public record DatabaseRoutingInboxFactory(
   public void validateAndRegister(List<Listener> listeners) {
     for (Listener listener : listeners) {
       listener.methods().forEach(DataSourceAnnotationCheck::requireNoDataSourceAnnotation);
-      ListenerMethod method = listener.methods().get(0);
+      ListenerMethod method = listener.methods().getFirst();
       if (routing == null) {
         throw method.declarationError(
             "it has an inbox, and the service has several databases. Say which one a message"

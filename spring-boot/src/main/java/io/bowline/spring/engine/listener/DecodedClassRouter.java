@@ -40,7 +40,7 @@ record DecodedClassRouter(
   @Override
   public CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
       throws Exception {
-    return chooseMethod(messages.get(0)).invoke(messages, connection);
+    return chooseMethod(messages.getFirst()).invoke(messages, connection);
   }
 
   private MethodInvoker chooseMethod(Received message) {

@@ -42,6 +42,6 @@ public final class InboxConnectionAllocator {
     long set = inboxListeners.stream().mapToLong(one -> one.concurrency().orElse(0)).sum();
     long others = inboxListeners.stream().filter(one -> one.concurrency().isEmpty()).count();
     long share = (poolSize / 2 - set) / others;
-    return (int) Math.max(1, Math.min(ConsumerBuilder.DEFAULT_CONCURRENCY, share));
+    return Math.clamp(share, 1, ConsumerBuilder.DEFAULT_CONCURRENCY);
   }
 }

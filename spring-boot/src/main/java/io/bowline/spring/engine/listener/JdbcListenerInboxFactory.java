@@ -56,7 +56,7 @@ public record JdbcListenerInboxFactory(
   /** Checks the transactions of new listeners, and gives them their shares of the pool. */
   void validateAndReserveConnections(List<Listener> listeners) {
     listeners.forEach(this::newInboxBuilder);
-    requireManagerCoversDatabase(listeners.get(0));
+    requireManagerCoversDatabase(listeners.getFirst());
     if (defaultTransactions instanceof PlatformTransactionRunner spring) {
       JoinedIsolationObserver.install(beans, spring, transactionAttributeReader);
     }
@@ -144,7 +144,7 @@ public record JdbcListenerInboxFactory(
         && spring.probeIfManagerExcludesDatabase()) {
       throw listener
           .methods()
-          .get(0)
+          .getFirst()
           .declarationError(
               "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
                   .formatted(spring));

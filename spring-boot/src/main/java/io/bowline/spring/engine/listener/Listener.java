@@ -77,7 +77,7 @@ public final class Listener {
         // From another topic or broker, publishing forwards an event, and need not be a loop.
         boolean loops =
             settings.annotationValues().brokerBeanName().isEmpty()
-                && arguments.isEventDeclaredForTopic(messages.get(0).topic(), value);
+                && arguments.isEventDeclaredForTopic(messages.getFirst().topic(), value);
         if (loops) {
           ReceivedEventTracker.remember(value);
         }
@@ -113,8 +113,8 @@ public final class Listener {
       }
       List<Listener> listeners = new ArrayList<>();
       for (List<ResolvedMethod> members : sharing.values()) {
-        members.forEach(one -> requireSameFilters(one, members.get(0)));
-        if (members.stream().allMatch(one -> takesSameMessages(one, members.get(0)))) {
+        members.forEach(one -> requireSameFilters(one, members.getFirst()));
+        if (members.stream().allMatch(one -> takesSameMessages(one, members.getFirst()))) {
           rejectOrWarnOfCompetingMethods(members);
           members.forEach(
               one -> listeners.add(new Listener(List.of(one), argumentSources.get().values())));
@@ -208,7 +208,7 @@ public final class Listener {
     List<ResolvedMethod> running =
         methodsForSameMessages.stream().filter(one -> one.settings.isAutoStartup()).toList();
     for (ResolvedMethod member : running) {
-      ListenerMethod first = running.get(0).method;
+      ListenerMethod first = running.getFirst().method;
       if (member.method.beanClass() != first.beanClass()
           || !member.method.declaredMethod().equals(first.declaredMethod())) {
         String why =
@@ -223,7 +223,7 @@ public final class Listener {
   }
 
   private Listener(List<ResolvedMethod> listenerMethods, ListenerValueDecoderFactory values) {
-    ResolvedMethod first = listenerMethods.get(0);
+    ResolvedMethod first = listenerMethods.getFirst();
     this.listenerMethods = listenerMethods;
     this.settings = first.settings;
     SkippedTypeLog skipLog =
@@ -254,10 +254,10 @@ public final class Listener {
 
   private static TypeRoutes<MethodInvoker> buildRoutes(
       List<ResolvedMethod> members, SkippedTypeLog skipLog, Optional<Codec<?>> deserializer) {
-    ResolvedMethod first = members.get(0);
+    ResolvedMethod first = members.getFirst();
     MethodInvoker skip =
         (messages, connection) -> {
-          skipLog.report(messages.get(0));
+          skipLog.report(messages.getFirst());
           return COMPLETED_STAGE;
         };
     TypeRoutes<MethodInvoker> routes = TypeRoutes.empty();
@@ -350,7 +350,7 @@ public final class Listener {
 
   /** The annotation of its first method, without placeholders. */
   BowlineListener resolvedAnnotation() {
-    ResolvedMethod first = listenerMethods.get(0);
+    ResolvedMethod first = listenerMethods.getFirst();
     return settings
         .annotationValues()
         .toAnnotation(first.method.annotation(), first.annotatedTypeNames);
@@ -384,12 +384,12 @@ public final class Listener {
   }
 
   Optional<Predicate<Received>> filter() {
-    return listenerMethods.get(0).filter;
+    return listenerMethods.getFirst().filter;
   }
 
   /** Whether the listener's method takes a list of messages. */
   boolean takesBatches() {
-    return listenerMethods.get(0).arguments.takesBatches();
+    return listenerMethods.getFirst().arguments.takesBatches();
   }
 
   /** Whether no method blocks, so that calls need no threads of their own. */
@@ -415,7 +415,7 @@ public final class Listener {
       List<Received> selected, @Nullable Connection connection) throws Exception {
     return selected.isEmpty()
         ? COMPLETED_STAGE
-        : callsByMessageType.of(selected.get(0)).invoke(selected, connection);
+        : callsByMessageType.of(selected.getFirst()).invoke(selected, connection);
   }
 
   public String group() {
@@ -439,7 +439,7 @@ public final class Listener {
    */
   IllegalStateException transactionSharingError(String why) {
     return methods()
-        .get(0)
+        .getFirst()
         .declarationError(
             "it has messages-per-transaction=%d, but %s, or set bowline.listeners[%s].messages-per-transaction=1"
                 .formatted(
@@ -457,14 +457,14 @@ public final class Listener {
           ? BatchFailureTranslator.translate(
               thrown,
               selected,
-              settings.hasInbox() || listenerMethods.get(0).method.isTransactional())
+              settings.hasInbox() || listenerMethods.getFirst().method.isTransactional())
           : thrown;
     }
   }
 
   /** Starts a consumer that forms batches as this listener's annotation and settings ask. */
   ReliableConsumer startBatchConsumer(ConsumerBuilder builder, BatchHandler handler) {
-    BowlineListener annotation = methods().get(0).annotation();
+    BowlineListener annotation = methods().getFirst().annotation();
     return annotation.acrossKeys() || settings().batchesByLaneAcrossKeys()
         ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
         : builder.startBatches(annotation.batch(), handler);

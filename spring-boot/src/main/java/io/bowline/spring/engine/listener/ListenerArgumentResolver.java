@@ -187,7 +187,7 @@ public final class ListenerArgumentResolver {
     if (resolver != null) {
       Function<Received, Map<String, Object>> derived = derivedHeadersFor(parameter);
       return (messages, connection) ->
-          resolveWith(resolver, parameter, messages.get(0), derived.apply(messages.get(0)));
+          resolveWith(resolver, parameter, messages.getFirst(), derived.apply(messages.getFirst()));
     }
     ResolvableType type =
         ResolvableType.forType(
@@ -196,7 +196,7 @@ public final class ListenerArgumentResolver {
     Function<Received, @Nullable Object> one =
         createPerMessageReader(parameter, takesBatches ? type.getGeneric() : type);
     if (!takesBatches) {
-      return (messages, connection) -> one.apply(messages.get(0));
+      return (messages, connection) -> one.apply(messages.getFirst());
     }
     // Any other class refuses an array by itself.
     boolean takesAnyBody = Set.of(String.class, Object.class).contains(type.getGeneric().toClass());

@@ -69,7 +69,7 @@ public record ListenerConsumerStarter(
         .forEach(this::requireCanShareTransactions);
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().hasInbox()).toList();
     if (!withInbox.isEmpty()) {
-      requireInboxFactory(withInbox.get(0)).validateAndRegister(withInbox);
+      requireInboxFactory(withInbox.getFirst()).validateAndRegister(withInbox);
       withInbox.stream()
           .flatMap(one -> one.methods().stream())
           .forEach(InboxMethodCheck::requireSafeInTransaction);
@@ -112,7 +112,7 @@ public record ListenerConsumerStarter(
           && brokers.createsRabbitQueuesFor(topic, declared.group())) {
         throw listener
             .methods()
-            .get(0)
+            .getFirst()
             .declarationError(
                 "it names its queue, and bowline.topics gives group %s of %s further queues without a consumer: remove the group there, and delete those queues once they are empty"
                     .formatted(declared.group(), topic));
@@ -406,7 +406,7 @@ public record ListenerConsumerStarter(
     if (found.size() > MAX_TOPICS_PER_PATTERN) {
       throw listener
           .methods()
-          .get(0)
+          .getFirst()
           .declarationError(
               "its topicPattern %s matches %d topics, and each needs a consumer: narrow it to %d"
                   .formatted(pattern, found.size(), MAX_TOPICS_PER_PATTERN));

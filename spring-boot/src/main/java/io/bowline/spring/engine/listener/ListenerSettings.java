@@ -64,7 +64,7 @@ public final class ListenerSettings {
       BowlineListener listener = method.annotation();
       ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
-          topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().get(0);
+          topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().getFirst();
       String group =
           texts.resolveAnnotationValue(
               method, listener.group().isEmpty() ? usual : listener.group());
@@ -97,7 +97,7 @@ public final class ListenerSettings {
       boolean listsTopics = written.topics().length > 0 && topics.queues().isEmpty();
       boolean namesOnlyQueues = written.topic().isEmpty() && !topics.queues().isEmpty();
       boolean hasTopic = !listsTopics && !namesOnlyQueues && topics.names().size() == 1;
-      values.put("topic", hasTopic ? topics.names().get(0) : "");
+      values.put("topic", hasTopic ? topics.names().getFirst() : "");
       values.put("topics", listsTopics ? topics.names().toArray(String[]::new) : new String[0]);
       values.put("topicPattern", topics.pattern());
       values.put("queues", topics.queues().toArray(String[]::new));

@@ -20,7 +20,7 @@ public final class ListenerTopicOverlapCheck {
     if (!first.settings().annotationValues().topics().equals(declared.topics())) {
       throw listener
           .methods()
-          .get(0)
+          .getFirst()
           .declarationError(
               "%s of group %s also reads %s, so each would get only some of its messages: give both the same topics, or each its own group"
                   .formatted(first, declared.group(), topic));

@@ -99,7 +99,7 @@ record ListenerTopicRegistrar(
               || settings.mayReadForeignQueue()
               || topicCreator.usesExistingRabbitQueues();
       if (!hasCustomizer && !hasInterceptor && !selects) {
-        throw listener.methods().get(0).declarationError(why);
+        throw listener.methods().getFirst().declarationError(why);
       }
       log.warn(
           "Check {}, unless its filter, queue, interceptor or customizer covers this: {}",

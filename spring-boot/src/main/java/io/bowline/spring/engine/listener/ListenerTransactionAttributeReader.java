@@ -83,7 +83,7 @@ public final class ListenerTransactionAttributeReader {
    * @throws IllegalStateException if an inbox cannot do that
    */
   public IsolationAndTimeout attributesRequestedBy(Listener listener, TransactionCheck check) {
-    ListenerMethod first = listener.methods().get(0);
+    ListenerMethod first = listener.methods().getFirst();
     IsolationAndTimeout asked = attributesRequestedBy(first, check);
     for (ListenerMethod method : listener.methods()) {
       IsolationAndTimeout ofMethod = attributesRequestedBy(method, check);

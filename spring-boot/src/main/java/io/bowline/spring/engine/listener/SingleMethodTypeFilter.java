@@ -80,7 +80,7 @@ final class SingleMethodTypeFilter {
    */
   List<Received> selectAcceptedMessages(List<Received> messages) {
     if (messages.size() == 1) {
-      return acceptSkipOrRejectByType(messages.get(0)) ? messages : List.of();
+      return acceptSkipOrRejectByType(messages.getFirst()) ? messages : List.of();
     }
     return messages.stream().filter(this::acceptSkipOrRejectByType).toList();
   }

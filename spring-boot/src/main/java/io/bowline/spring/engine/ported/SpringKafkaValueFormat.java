@@ -119,7 +119,7 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
     if (named == null && !factories.isEmpty()) {
       throw new IllegalStateException(
           "bowline.ported is true, and Bowline cannot see the settings of the bean %s. Write them under spring.kafka.%s, at least %s"
-              .formatted(factories.get(0), producerOrConsumer, property));
+              .formatted(factories.getFirst(), producerOrConsumer, property));
     }
     return named != null && named.startsWith("org.apache.kafka.common.serialization.ByteArray")
         ? null

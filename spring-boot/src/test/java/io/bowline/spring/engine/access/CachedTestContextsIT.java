@@ -153,7 +153,7 @@ final class CachedTestContextsIT {
   @Test
   void aTestOnKafkaKeepsThemOnceTheCachedContextIsClosed() throws Exception {
     billOrderIn(InMemory.class);
-    started.remove(0).markApplicationContextDirty(null);
+    started.removeFirst().markApplicationContextDirty(null);
     assertHasConfiguredStores(billOrderIn(OnKafka.class));
   }
 

@@ -52,7 +52,7 @@ final class SerializerPropertiesTest {
         .property("bowline.values.properties.value.deserializer.encoding", "UTF-16BE")
         .run(context -> {
           context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", id).join();
-          Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
+          Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).getFirst();
           assertArrayEquals(id.toString().getBytes(UTF_16BE), sent.body());
           assertEquals(List.of(id), context.getBean(Ids.class).seen);
 

@@ -73,7 +73,7 @@ final class ListenerRetryStoreSettingsTest {
   }
 
   private static ReliableConsumer consumer(ApplicationContext context) {
-    return context.getBean(ListenerRegistry.class).consumers(Billing.GROUP).get(0);
+    return context.getBean(ListenerRegistry.class).consumers(Billing.GROUP).getFirst();
   }
 
   /** Properties that are separated by blanks, with short prefixes. */
@@ -233,7 +233,7 @@ final class ListenerRetryStoreSettingsTest {
           assertEquals(2, keys.find("anna").orElseThrow().messages());
           assertEquals(0, trades.count());
 
-          String id = keys.parked(1).get(0).messageId();
+          String id = keys.parked(1).getFirst().messageId();
           new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
               .executeWithoutResult(status -> {
                 trades.store("rolled back");

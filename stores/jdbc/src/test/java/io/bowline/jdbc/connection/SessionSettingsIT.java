@@ -148,7 +148,7 @@ final class SessionSettingsIT {
     }
     assertEquals(2, ids.size(), "transactions");
     assertEquals(1, Set.copyOf(seen).size(), seen::toString);
-    assertTrue(seen.get(0).startsWith("offread committed"), seen::toString);
+    assertTrue(seen.getFirst().startsWith("offread committed"), seen::toString);
   }
 
   @Test

@@ -112,7 +112,7 @@ final class StoreCallCostIT {
 
     List<Integer> counts = inFewStatements(() -> attempts.begin(all));
 
-    assertEquals(2, counts.get(0));
+    assertEquals(2, counts.getFirst());
     assertEquals(MANY - 1, Collections.frequency(counts, 1));
     assertEquals(List.of(3, 2), attempts.begin(all.subList(0, 2)));
   }

@@ -121,7 +121,7 @@ final class DurableProducerTest {
     try (DurableProducer second = open()) {
       awaitSent(second);
     }
-    assertEquals("order.paid", broker.stored(TOPIC).get(0).tag());
+    assertEquals("order.paid", broker.stored(TOPIC).getFirst().tag());
   }
 
   @Test

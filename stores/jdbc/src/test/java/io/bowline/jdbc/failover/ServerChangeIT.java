@@ -75,7 +75,7 @@ final class ServerChangeIT {
                 .gapStore(JdbcGapStore.in(database))
                 .intercept(call -> {
                   boolean fails =
-                      call.messages().get(0).text().equals("lost")
+                      call.messages().getFirst().text().equals("lost")
                           && !hasFailedOver.getAndSet(true);
                   if (fails) {
                     nextIsSent.await();
@@ -199,7 +199,7 @@ final class ServerChangeIT {
                   batchSize,
                   messages -> {
                     handler.handle(messages);
-                    if (messages.get(0).text().equals("first")
+                    if (messages.getFirst().text().equals("first")
                         && deliveries.incrementAndGet() == 1) {
                       change.run();
                     }

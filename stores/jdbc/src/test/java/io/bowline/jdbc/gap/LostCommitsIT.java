@@ -300,7 +300,7 @@ final class LostCommitsIT {
         "it is reported",
         () -> consumer.gaps().stream().anyMatch(gap -> gap.state() == Gap.State.GAP));
 
-    assertEquals(Dismissal.DISMISSED, consumer.dismiss(consumer.gaps().get(0), "a test").join());
+    assertEquals(Dismissal.DISMISSED, consumer.dismiss(consumer.gaps().getFirst(), "a test").join());
     process(2);
     awaitAcknowledged();
 
@@ -331,7 +331,7 @@ final class LostCommitsIT {
     counted.verifyAndSaveAll(new Check(earlier, true), changes);
 
     assertEquals(unverified + 1, statements.size());
-    assertTrue(statements.get(0).endsWith("for update"), statements.get(0));
+    assertTrue(statements.getFirst().endsWith("for update"), statements.getFirst());
   }
 
   @ParameterizedTest

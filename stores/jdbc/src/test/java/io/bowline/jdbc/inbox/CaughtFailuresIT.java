@@ -124,7 +124,7 @@ final class CaughtFailuresIT {
         inbox.handler(handler).handle(message);
       } else {
         inbox
-            .batchHandler((all, connection) -> handler.handle(all.get(0), connection))
+            .batchHandler((all, connection) -> handler.handle(all.getFirst(), connection))
             .handle(List.of(message, fixture.message("other")));
       }
     }

@@ -166,7 +166,7 @@ final class DerivedIdsIT {
     update(
         "update bowline_inbox set done_at = 1 where topic = ? and message_id = ?",
         fixture.topic,
-        ids.get(0));
+        ids.getFirst());
     assertEquals(1, inbox.purge());
     deliverTwice(ids.subList(1, 2));
     assertEquals(ids, applied);

@@ -112,7 +112,7 @@ final class HandlerSnapshotIT {
     try (JdbcInbox inbox = openInbox(managed)) {
       inbox.handler((message, connection) -> {}).handle(beans.message("old"));
       inbox
-          .batchHandler((fresh, connection) -> readAfterOtherCommit(fresh.get(0), connection))
+          .batchHandler((fresh, connection) -> readAfterOtherCommit(fresh.getFirst(), connection))
           .handle(List.of(beans.message("old"), beans.message("new")));
     }
     assertEquals(List.of("new"), upToDate);

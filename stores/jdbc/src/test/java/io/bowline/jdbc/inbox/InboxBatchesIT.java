@@ -125,7 +125,7 @@ final class InboxBatchesIT {
   /** A repeated transaction would otherwise miss what the first one has removed. */
   @Test
   void theHandlerCannotChangeTheListOfItsCaller() {
-    BatchHandler removing = inbox.batchHandler((fresh, connection) -> fresh.remove(0));
+    BatchHandler removing = inbox.batchHandler((fresh, connection) -> fresh.removeFirst());
     List<Received> batch = new ArrayList<>(messages(ids(0, 3)));
     assertThrows(UnsupportedOperationException.class, () -> removing.handle(batch));
   }

@@ -87,7 +87,7 @@ class InboxInHandlerTest {
   void aSecondGroupKeepsItsBatchesIfALambdaHidesTheSharedInbox() {
     JdbcInbox inbox = inbox();
     BatchHandler hiding =
-        batch -> inbox.batchHandler((same, connection) -> seen.add(same.get(0).id())).handle(batch);
+        batch -> inbox.batchHandler((same, connection) -> seen.add(same.getFirst().id())).handle(batch);
     bowline.consumer("orders", "billing").startBatches(10, hiding);
     sendAndAwait(1);
     ReliableConsumer second = bowline.consumer("orders", "mailing").startBatches(10, hiding);

@@ -160,6 +160,6 @@ final class InboxLedgerIT {
   }
 
   private InboxGroupRows.RecordedGroup recordedGroup() {
-    return transactions.run("Reading", InboxGroupRows::readAll).get(0);
+    return transactions.run("Reading", InboxGroupRows::readAll).getFirst();
   }
 }

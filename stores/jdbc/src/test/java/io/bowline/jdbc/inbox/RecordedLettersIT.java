@@ -104,7 +104,7 @@ final class RecordedLettersIT {
 
   private JdbcInbox open(JdbcInboxBuilder inbox) {
     inboxes.add(inbox.open());
-    return inboxes.get(inboxes.size() - 1);
+    return inboxes.getLast();
   }
 
   private JdbcInbox inbox() {
@@ -137,7 +137,7 @@ final class RecordedLettersIT {
     Map<String, State> states = new TreeMap<>();
     for (List<RecordedLetter> page = pageAfter(null);
         !page.isEmpty();
-        page = pageAfter(page.get(page.size() - 1))) {
+        page = pageAfter(page.getLast())) {
       page.forEach(letter -> states.put(letter.messageId(), letter.state()));
     }
     return states;
@@ -273,7 +273,7 @@ final class RecordedLettersIT {
                     Message.copyOf(letter, DEAD)
                         .id("b")
                         .header(DeadLetterHeaders.AT, "2030-01-31T14:00:00Z")));
-    producer.send(older.get(0)).join();
+    producer.send(older.getFirst()).join();
 
     assertEquals(1, letter("b").discard(Patience.limit()).discarded());
     assertEquals(Map.of("a", State.RECORDED), states());
@@ -412,7 +412,7 @@ final class RecordedLettersIT {
           producer.send(order("later " + sent.incrementAndGet(), "good")).join();
           return !broker.stored("parked").isEmpty();
         });
-    RecordedLetter shed = pageAfter(null).get(0);
+    RecordedLetter shed = pageAfter(null).getFirst();
     assertEquals(List.of(State.SHED, "parked"), List.of(shed.state(), shed.letterTopic()));
     assertFalse(shed.hasCopy());
   }

@@ -162,7 +162,7 @@ final class DeferredAppendsIT extends DeferredAppending {
   private static int countInserts(Connection connection) {
     return new JdbcTemplate(new SingleConnectionDataSource(connection, true))
         .query("show session status like 'Com_insert'", (row, at) -> row.getInt(2))
-        .get(0);
+        .getFirst();
   }
 
   @Test

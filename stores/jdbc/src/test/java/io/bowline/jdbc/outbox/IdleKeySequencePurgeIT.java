@@ -40,7 +40,7 @@ final class IdleKeySequencePurgeIT {
   private long next(String of, String topic, String key) {
     return JdbcKeySequences.in(fixture.database)
         .next(of, List.of(new SequenceKey(topic, key)), Patience.limit())
-        .get(0);
+        .getFirst();
   }
 
   private int rows() throws SQLException {

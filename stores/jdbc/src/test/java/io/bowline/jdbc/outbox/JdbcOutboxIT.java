@@ -167,7 +167,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
             .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
             .findFirst()
             .orElseThrow();
-    assertEquals(1, readLane(outbox, lane, 9, 9).get(0).number(), "no number was spent");
+    assertEquals(1, readLane(outbox, lane, 9, 9).getFirst().number(), "no number was spent");
   }
 
   /** With numbers: the second one waits for the first, so that ids are in the order of commits. */

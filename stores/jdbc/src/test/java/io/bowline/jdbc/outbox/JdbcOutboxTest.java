@@ -83,7 +83,7 @@ final class JdbcOutboxTest {
                 + " and sql_statement not like '%query_statistics%'",
             String.class);
     assertEquals(1, ordered.size());
-    String plan = String.valueOf(sql.queryForList("explain " + ordered.get(0)));
+    String plan = String.valueOf(sql.queryForList("explain " + ordered.getFirst()));
     assertTrue(plan.contains("BOWLINE_OUTBOX_NEXT") && plan.contains("index sorted"), plan);
   }
 
@@ -160,7 +160,7 @@ final class JdbcOutboxTest {
     assertFalse(keys.park("beans.deduct", "k", "twice"));
     append(outbox, message("k", "3"));
     assertEquals(List.of("2"), readable());
-    Parked parked = outbox.parked(10).get(0);
+    Parked parked = outbox.parked(10).getFirst();
     assertEquals("k", parked.key());
     assertEquals("", parked.messageId());
     assertTrue(outbox.unpark(parked.token()));
@@ -184,7 +184,7 @@ final class JdbcOutboxTest {
     append(outbox.keySequences("restored"), message("k", "3"));
     assertTrue(OutboxKeys.in(database, "trades").park("beans.deduct", "k", "fixed"));
     assertEquals(List.of(), readable());
-    String token = outbox.parked(10).get(0).token();
+    String token = outbox.parked(10).getFirst().token();
     assertThrows(IllegalStateException.class, () -> outbox.unpark(token));
     assertEquals(
         List.of(1L, 2L, 1L),

@@ -35,14 +35,14 @@ final class KeptMessageBatchIT {
     send(database, "a1", "a2", "a3", "b1");
     KeptMessages kept = new JdbcKeptMessages(database, "shop", "orders");
     List<Long> rows =
-        Stream.of("a1", "a2", "a3", "b1").map(id -> kept.find(List.of(id)).get(0).rowId()).toList();
-    List<Long> asked = List.of(rows.get(3), DELETED_ROW, rows.get(0), rows.get(2));
+        Stream.of("a1", "a2", "a3", "b1").map(id -> kept.find(List.of(id)).getFirst().rowId()).toList();
+    List<Long> asked = List.of(rows.get(3), DELETED_ROW, rows.getFirst(), rows.get(2));
 
     assertEquals(List.of("b1"), idsOf(kept.readFirst(asked, 1)));
     assertEquals(List.of("b1", "", "a1"), idsOf(kept.readFirst(asked, BODY_BYTES * 5 / 2)));
     assertEquals(List.of("b1", "", "a1", "a3"), idsOf(kept.readFirst(asked, Long.MAX_VALUE)));
     assertEquals(
-        Map.of(rows.get(0), 3L, rows.get(2), 1L, rows.get(3), 1L), kept.countOfKeysFrom(asked));
+        Map.of(rows.getFirst(), 3L, rows.get(2), 1L, rows.get(3), 1L), kept.countOfKeysFrom(asked));
   }
 
   private static List<String> idsOf(List<Optional<KeptMessages.Stored>> rows) {

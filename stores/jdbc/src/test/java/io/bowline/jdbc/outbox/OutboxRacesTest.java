@@ -73,7 +73,7 @@ final class OutboxRacesTest {
                   append(outbox)));
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
-      assertTrue(outbox.park(lane, read(outbox, lane).get(0), "a test"));
+      assertTrue(outbox.park(lane, read(outbox, lane).getFirst(), "a test"));
       assertEquals(List.of(), read(outbox, lane));
       SteppedSource slow =
           new SteppedSource(
@@ -92,7 +92,7 @@ final class OutboxRacesTest {
       assertTrue(
           JdbcOutbox.in(slow.source(), name)
               .keySequences(name)
-              .unpark(outbox.parked(1).get(0).token()));
+              .unpark(outbox.parked(1).getFirst().token()));
 
       List<OutboxRow> rows = read(outbox, lane);
       assertEquals(ids, rows.stream().map(row -> row.message().id().orElseThrow()).toList());
@@ -113,8 +113,8 @@ final class OutboxRacesTest {
       String id = append(outbox);
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
-      assertTrue(outbox.park(lane, read(outbox, lane).get(0), "a test"));
-      String token = outbox.parked(1).get(0).token();
+      assertTrue(outbox.park(lane, read(outbox, lane).getFirst(), "a test"));
+      String token = outbox.parked(1).getFirst().token();
       List<OutboxRow> read = new ArrayList<>();
       SteppedSource slow =
           new SteppedSource(
@@ -145,7 +145,7 @@ final class OutboxRacesTest {
       List<String> ids = List.of(append(outbox));
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
-      List<OutboxRow> row = List.of(read(outbox, lane).get(0));
+      List<OutboxRow> row = List.of(read(outbox, lane).getFirst());
       SteppedSource slow = new SteppedSource(database, step, open -> deleteRows(outbox, lane, row));
 
       Resent<String> result = JdbcOutbox.in(slow.source(), name).keepSent(LEASE).sent().resend(ids);

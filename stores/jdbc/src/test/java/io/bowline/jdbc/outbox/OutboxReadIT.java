@@ -168,7 +168,7 @@ final class OutboxReadIT {
     assertTrue(OutboxKeys.in(database, name).park("beans", "k", "a test"));
     assertEquals(List.of(), first(outbox, lanes, MINUTE.toMillis()));
     append(outbox, message("2", 1));
-    String token = outbox.parked(1).get(0).token();
+    String token = outbox.parked(1).getFirst().token();
     List<Boolean> unparked = new ArrayList<>();
     JdbcOutbox relays =
         JdbcOutbox.in(

@@ -60,7 +60,7 @@ final class PostgresAppendIT {
   void anAppendThatWaitsForItsKeyGetsItsRowIdAfterTheWait() throws Exception {
     try (Connection waiting = begun();
         Connection first = begun()) {
-      long session = numbers(waiting, "select pg_backend_pid()").get(0);
+      long session = numbers(waiting, "select pg_backend_pid()").getFirst();
       outbox.append(first, MESSAGE);
       FutureTask<String> last = new FutureTask<>(() -> outbox.append(waiting, MESSAGE));
       new Thread(last, "waiting append").start();

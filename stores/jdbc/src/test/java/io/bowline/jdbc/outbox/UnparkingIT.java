@@ -75,9 +75,9 @@ final class UnparkingIT {
             .filter(lease -> !read(lease).isEmpty())
             .findFirst()
             .orElseThrow();
-    assertTrue(outbox.park(lane, read(lane).get(0), "too large"));
+    assertTrue(outbox.park(lane, read(lane).getFirst(), "too large"));
     assertEquals(List.of(), read(lane));
-    line = HexFormat.of().parseHex(outbox.parked(9).get(0).token());
+    line = HexFormat.of().parseHex(outbox.parked(9).getFirst().token());
   }
 
   private List<OutboxRow> read(LaneLease lease) {
@@ -109,7 +109,7 @@ final class UnparkingIT {
     assertNext(first, 0, PART);
     first.forEach(row -> numbers.add(row.number()));
     finish(first);
-    Parked still = outbox.parked(9).get(0);
+    Parked still = outbox.parked(9).getFirst();
     assertEquals("", still.messageId());
     assertEquals("too large", still.reason());
     while (part.hasMoreRowsToUnpark()) {
@@ -196,7 +196,7 @@ final class UnparkingIT {
   void aMessageThatIsRefusedAgainIsDroppedWithoutAHole() {
     sql("update bowline_outbox_parked set reason = 'too large'"); // as a released relay stores it
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
-    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
+    assertTrue(outbox.park(lane, read(lane).getFirst(), "still too large"));
     assertDroppedWithoutAHole(ROWS - 1);
   }
 
@@ -230,10 +230,10 @@ final class UnparkingIT {
   @Test
   void aRefusalEndsTheUnparkingAndParksTheWholeKeyAgain() {
     UnparkProgress part = unparkSome(null);
-    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
+    assertTrue(outbox.park(lane, read(lane).getFirst(), "still too large"));
     assertFalse(unparkSome(part).keyFound());
     assertEquals(List.of(), read(lane));
-    assertEquals("still too large", outbox.parked(9).get(0).reason());
+    assertEquals("still too large", outbox.parked(9).getFirst().reason());
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
     assertNext(read(lane), 0, ROWS);
   }

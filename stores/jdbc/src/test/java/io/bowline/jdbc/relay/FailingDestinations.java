@@ -90,7 +90,7 @@ final class FailingDestinations implements Transport {
   void answerOne() {
     Runnable oldest;
     synchronized (this) {
-      oldest = unanswered.isEmpty() ? () -> {} : unanswered.remove(0);
+      oldest = unanswered.isEmpty() ? () -> {} : unanswered.removeFirst();
     }
     oldest.run();
   }

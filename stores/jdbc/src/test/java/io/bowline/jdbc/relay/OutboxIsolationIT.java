@@ -152,7 +152,7 @@ final class OutboxIsolationIT {
     Patience.until(
         count + " of " + label + " are stored",
         () -> broker.stored(label) >= count,
-        () -> broker.stored(label) + ", " + relays.get(0).health());
+        () -> broker.stored(label) + ", " + relays.getFirst().health());
   }
 
   private static void awaitReason(OutboxRelay relay, String... parts) {
@@ -177,7 +177,7 @@ final class OutboxIsolationIT {
     }
     assertEquals(appended, broker.stored().size());
     assertEquals(List.of(), outbox.parked(1));
-    OutboxRelay relay = relays.get(0);
+    OutboxRelay relay = relays.getFirst();
     Patience.until(
         "no stall is reported",
         () -> relay.health().reasons().stream().noneMatch(reason -> reason.contains("topic")),
@@ -244,11 +244,11 @@ final class OutboxIsolationIT {
       slow.setAutoCommit(false);
       slower.setAutoCommit(false);
       outbox.append(slower, message(ORDERS, keys.get(2), "alone"));
-      outbox.append(slow, message(ORDERS, keys.get(0), "late"));
+      outbox.append(slow, message(ORDERS, keys.getFirst(), "late"));
       append(AUDIT, keys, MANY, "stuck");
       append(ORDERS, keys.subList(1, 2), 1, "passed");
       awaitStored("passed", 1);
-      outbox.append(slow, message(ORDERS, keys.get(0), "late"));
+      outbox.append(slow, message(ORDERS, keys.getFirst(), "late"));
       slow.commit();
       awaitStored("late", 2);
       slower.commit();
@@ -341,7 +341,7 @@ final class OutboxIsolationIT {
   void rowsOfAFailingKeyDelayNoOtherKey() throws Exception {
     open(TestDatabases.H2);
     List<String> keys = keys("k", 100);
-    broker.refuses(message -> keys.get(0).equals(message.key()));
+    broker.refuses(message -> keys.getFirst().equals(message.key()));
     append(ORDERS, keys.subList(0, 1), MANY, "stuck");
     append(ORDERS, keys.subList(1, 100), 99, "others");
     OutboxRelay relay = start(relay());
@@ -355,7 +355,7 @@ final class OutboxIsolationIT {
   void rowsOfAParkedKeyDelayNoOtherKey(TestDatabases kind) throws Exception {
     open(kind);
     List<String> keys = keys("k", 2);
-    OutboxKeys.in(database, name).park(ORDERS, keys.get(0), "a test");
+    OutboxKeys.in(database, name).park(ORDERS, keys.getFirst(), "a test");
     append(ORDERS, keys.subList(0, 1), MANY, "parked");
     append(ORDERS, keys.subList(1, 2), 1, "other");
     start(relay());
@@ -418,7 +418,7 @@ final class OutboxIsolationIT {
     } finally {
       answered.complete(true);
     }
-    awaitReason(relays.get(0), "topic audit", "there is no such topic");
+    awaitReason(relays.getFirst(), "topic audit", "there is no such topic");
     exists.set(true);
     assertRecovers();
   }
@@ -456,15 +456,15 @@ final class OutboxIsolationIT {
   void anUnreadableRowParksItsKeyAndNoOther(TestDatabases kind) throws Exception {
     open(kind);
     List<String> keys = keys("k", 2);
-    Message broken = message(ORDERS, keys.get(0), "broken").id(name);
+    Message broken = message(ORDERS, keys.getFirst(), "broken").id(name);
     outbox.inTransaction(connection -> outbox.append(connection, broken));
     append(ORDERS, keys.subList(0, 1), 1, "behind");
     append(ORDERS, keys.subList(1, 2), 1, "other");
     overwrite(new byte[] {1, 0});
     start(relay());
     awaitStored("other", 1);
-    Parked parked = outbox.parked(9).get(0);
-    assertEquals(List.of(keys.get(0), name), List.of(parked.key(), parked.messageId()));
+    Parked parked = outbox.parked(9).getFirst();
+    assertEquals(List.of(keys.getFirst(), name), List.of(parked.key(), parked.messageId()));
     assertTrue(parked.reason().contains("cannot be read"), parked::reason);
     assertEquals(0, broker.stored("behind"));
     overwrite(OutboxCodec.encode(broken));

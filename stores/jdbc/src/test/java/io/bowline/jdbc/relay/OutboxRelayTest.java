@@ -277,9 +277,9 @@ final class OutboxRelayTest {
     append(numbered, message("k", "5"), message("other", "6"));
     await("the other key goes on", 3);
     assertEquals(List.of("1", "4", "6"), stored().stream().sorted().toList());
-    assertTrue(outbox.parked(9).get(0).reason().contains("REJECTED"));
+    assertTrue(outbox.parked(9).getFirst().reason().contains("REJECTED"));
     broker.limitMessages(10_000);
-    assertTrue(numbered.unpark(outbox.parked(9).get(0).token()));
+    assertTrue(numbered.unpark(outbox.parked(9).getFirst().token()));
     awaitEmpty();
     List<String> ofKey =
         broker.stored(TOPIC).stream()
@@ -338,7 +338,7 @@ final class OutboxRelayTest {
     Patience.until(
         id + " is parked",
         () -> outbox.parked(9).stream().anyMatch(key -> key.messageId().equals(id)));
-    return outbox.parked(9).get(0).token();
+    return outbox.parked(9).getFirst().token();
   }
 
   @Test

@@ -122,7 +122,7 @@ final class OutboxRestoreIT {
     List<LaneLease> leases = outbox.take("relay", outbox.lanes(), Duration.ofMinutes(10));
     var read = readLanes(outbox, leases, 10, Long.MAX_VALUE).entrySet().iterator().next();
     replaceRowBy(message("b", "new"));
-    assertTrue(outbox.park(read.getKey(), read.getValue().get(0), "too large"));
+    assertTrue(outbox.park(read.getKey(), read.getValue().getFirst(), "too large"));
     List<OutboxRow> rows = readLane(outbox, read.getKey(), 10, Long.MAX_VALUE);
     assertEquals(
         List.of("new"), rows.stream().map(row -> row.message().id().orElseThrow()).toList());
@@ -181,7 +181,7 @@ final class OutboxRestoreIT {
                 .start(guard.handler(fixture::apply))) {
       Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
       broker.limitMessages(20_000);
-      assertTrue(numbered.unpark(outbox.parked(1).get(0).token()));
+      assertTrue(numbered.unpark(outbox.parked(1).getFirst().token()));
       append(numbered, "later");
       awaitEmpty();
       awaitHandled();

@@ -109,7 +109,7 @@ final class ReleasedTablesIT {
   void anOutboxIsRelayedUnparkedAppendedToAndSentAgain() throws Exception {
     JdbcOutbox outbox = ReleasedTablesWriter.trades(database);
     assertEquals(8, outbox.pending().rows());
-    Parked parked = outbox.parked(10).get(0);
+    Parked parked = outbox.parked(10).getFirst();
     assertEquals(
         new Parked(
             parked.token(), TOPIC, "user-2", "refused", "too large for the broker", STORED_AT),
@@ -163,7 +163,7 @@ final class ReleasedTablesIT {
         outbox.take("relay-of-now", OutboxMessages.LANE_COUNT, MINUTE).size());
     List<LaneLease> theirs = outbox.beat(OLD_RELAY, MINUTE).mine();
     assertEquals(List.of(new LaneLease(0, OLD_RELAY, 1), new LaneLease(1, OLD_RELAY, 1)), theirs);
-    Parked byPerson = outbox.parked(10).get(0);
+    Parked byPerson = outbox.parked(10).getFirst();
     assertEquals(
         new Parked(byPerson.token(), TOPIC, "user-3", "", "by a person", STORED_AT), byPerson);
     assertEquals(1, outbox.pending().rows());
@@ -184,7 +184,7 @@ final class ReleasedTablesIT {
   @Test
   void aVersionGuardGoesOnWithTheNextNumber() throws Exception {
     JdbcVersionGuard guard = ReleasedTablesWriter.guard(database);
-    WaitingKey waiting = guard.waiting(10).get(0);
+    WaitingKey waiting = guard.waiting(10).getFirst();
     assertEquals(
         new WaitingKey(waiting.id(), TOPIC, "shop", "user-1", 4, 6, 7, STORED_AT), waiting);
     List<String> applied = new ArrayList<>();

@@ -104,7 +104,7 @@ final class ReleasedWaitingMessagesIT {
     StoredKey waiting = keys.find(WHOLE.key().orElseThrow()).orElseThrow();
     assertEquals(1, waiting.attempts());
     assertEquals(Optional.of(ReleasedTables.STORED_AT), waiting.due());
-    assertTrue(keys.parked(9).get(0).reason().contains("no such bean"));
+    assertTrue(keys.parked(9).getFirst().reason().contains("no such bean"));
     endWaits();
 
     List<Received> handled = new CopyOnWriteArrayList<>();
@@ -117,7 +117,7 @@ final class ReleasedWaitingMessagesIT {
     List<Received> due = handled.stream().sorted(Comparator.comparing(Received::id)).toList();
     assertEquals(
         List.of("bad-edited", "keyless", "whole"), due.stream().map(Received::id).toList());
-    assertEquals("corrected", due.get(0).text());
+    assertEquals("corrected", due.getFirst().text());
     assertArrayEquals(WHOLE.body(), due.get(2).body());
     assertTrue(due.get(2).headers().entrySet().containsAll(WHOLE.headers().entrySet()));
     assertEquals(Optional.of("paid"), due.get(2).tag());

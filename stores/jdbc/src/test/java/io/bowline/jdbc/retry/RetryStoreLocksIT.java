@@ -92,7 +92,7 @@ final class RetryStoreLocksIT {
             return false;
           }
         });
-    return result.get(0);
+    return result.getFirst();
   }
 
   /** The last column of the first row. */

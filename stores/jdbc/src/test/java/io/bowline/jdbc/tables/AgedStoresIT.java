@@ -287,6 +287,6 @@ final class AgedStoresIT {
             .filter(one -> one.lane() == Lanes.of("k", outbox.lanes()))
             .findAny()
             .orElseThrow();
-    assertTrue(deleteRows(outbox, ofKey, List.of(readLane(outbox, ofKey, 1, 1_000).get(0))));
+    assertTrue(deleteRows(outbox, ofKey, List.of(readLane(outbox, ofKey, 1, 1_000).getFirst())));
   }
 }

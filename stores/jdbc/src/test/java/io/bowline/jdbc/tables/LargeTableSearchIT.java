@@ -51,7 +51,7 @@ final class LargeTableSearchIT {
       RelayCalls.deleteRows(keeping, lease, RelayCalls.readLane(keeping, lease, 100, 1_000));
     }
     List<String> kept = findIds(database, MessagePlace.KEPT);
-    assertEquals("anna", kept.get(0));
+    assertEquals("anna", kept.getFirst());
     assertEquals(List.of("anna", "by-key", "by-text"), kept.stream().sorted().toList());
     assertEquals(
         Optional.of(List.of("by-key")),

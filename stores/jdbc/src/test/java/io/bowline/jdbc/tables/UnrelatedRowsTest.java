@@ -79,7 +79,7 @@ final class UnrelatedRowsTest {
   @Test
   void anInterruptedUnparkingChangesNoOtherParkedKey() throws Exception {
     LaneLease lane = append(ParkedKeyRows.UNPARK_BATCH_ROWS + 1);
-    assertTrue(outbox.park(lane, read(lane).get(0), "too large"));
+    assertTrue(outbox.park(lane, read(lane).getFirst(), "too large"));
     assertEquals(List.of(), read(lane));
     OutboxKeys keys = OutboxKeys.in(database, "trades");
     keys.park("beans", "other key", "by hand");
@@ -91,7 +91,7 @@ final class UnrelatedRowsTest {
     assertTrue(
         run(t -> new ParkedKeyRows(t, "trades").unparkNextBatch(KEY_DIGEST, "trades", null))
             .hasMoreRowsToUnpark());
-    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
+    assertTrue(outbox.park(lane, read(lane).getFirst(), "still too large"));
 
     assertEquals(ofOtherKey, outbox.findParked(ofOtherKey.token()).orElseThrow());
     assertEquals(ofOtherOutbox, other.parked(9));

@@ -227,7 +227,7 @@ final class JdbcVersionGuardIT {
         assertThrows(VersionMissing.class, () -> handler.handle(fixture.message("a", 4)));
     assertTrue(String.valueOf(error.getMessage()).contains("number 4 of key a"), error::getMessage);
     assertThrows(VersionMissing.class, () -> handler.handle(fixture.message("a", 5)));
-    WaitingKey waiting = guard.waiting(10).get(0);
+    WaitingKey waiting = guard.waiting(10).getFirst();
     assertEquals(1, guard.waiting(10).size());
     assertEquals(
         List.of("a", "trade", fixture.topic),

@@ -247,7 +247,7 @@ final class JdbcVersionGuardTest {
       Patience.until("two died", () -> memory.stored("dead").size() == 2);
       Patience.until("all is done", () -> memory.unaccepted(fixture.topic, "billing") == 0);
       unable.close();
-      assertTrue(guard.skip(guard.waiting(1).get(0), 3));
+      assertTrue(guard.skip(guard.waiting(1).getFirst(), 3));
       ReliableConsumer fixed = member(bowline, guard(), fixture::apply);
       bowline.replay("dead", "billing").all().quiet(Duration.ofSeconds(2)).run(Patience.limit());
       Patience.until("both are refused", () -> memory.stored("dead").size() >= 4);

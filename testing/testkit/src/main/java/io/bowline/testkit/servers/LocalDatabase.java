@@ -48,7 +48,7 @@ final class LocalDatabase extends LocalServer {
    */
   static LocalDatabase startIn(ServerWorkspace folder, IntFunction<LaunchSpec> prepareForPort) {
     try {
-      int port = FreePorts.take(1).get(0);
+      int port = FreePorts.take(1).getFirst();
       return startOrCloseOnFailure(
           new LocalDatabase(folder, port, prepareForPort.apply(port)), LocalDatabase::start);
     } catch (RuntimeException e) {

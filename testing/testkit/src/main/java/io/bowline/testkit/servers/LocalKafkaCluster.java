@@ -47,7 +47,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
                   ListenerConfig.plaintext("PLAINTEXT", clientPorts.get(i)),
                   ListenerConfig.plaintext("CONTROLLER", controllers.get(i))));
       if (proxied) {
-        int behind = FreePorts.take(1).get(0);
+        int behind = FreePorts.take(1).getFirst();
         proxies.add(FaultProxy.to("127.0.0.1", behind));
         listeners.add(new ListenerConfig("PROXIED", "PLAINTEXT", behind, proxies.get(i).port()));
       }

@@ -118,13 +118,13 @@ public final class LocalMongo implements BrokerServer {
       nodes.get(i).awaitReady(() -> MongoAdminCommands.isReachable(member), Patience.limit());
     }
     if (isReplicaSet) {
-      nodes.get(0).awaitReady(this::tryInitiateReplicaSet, Patience.limit());
+      nodes.getFirst().awaitReady(this::tryInitiateReplicaSet, Patience.limit());
       awaitPrimaryIndex();
     }
   }
 
   private boolean tryInitiateReplicaSet() {
-    MongoAdminCommands.initiateReplicaSet(nodeAddresses.get(0), REPLICA_SET_NAME, nodeAddresses);
+    MongoAdminCommands.initiateReplicaSet(nodeAddresses.getFirst(), REPLICA_SET_NAME, nodeAddresses);
     return nodeAddresses.stream().allMatch(MongoAdminCommands::isPrimaryOrSecondary);
   }
 

@@ -28,7 +28,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
 
   private LocalRabbitCluster(LocalRabbitInstallation installation) {
     version = installation.version();
-    int epmd = FreePorts.take(1).get(0);
+    int epmd = FreePorts.take(1).getFirst();
     List<LocalRabbitNode.ErlangIdentity> peers =
         IntStream.rangeClosed(1, NODES)
             .mapToObj(id -> new LocalRabbitNode.ErlangIdentity("bowline" + id, epmd))
@@ -71,7 +71,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
   }
 
   private void startAll() {
-    nodes.get(0).startEpmd();
+    nodes.getFirst().startEpmd();
     nodes.forEach(node -> node.server().start());
     IntStream.rangeClosed(1, NODES).forEach(this::awaitReady);
   }
@@ -82,7 +82,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
         .map(node -> "127.0.0.1:" + node.amqpPort())
         .collect(
             Collectors.joining(
-                ",", "rabbitmq://guest:guest@", "?management=" + nodes.get(0).managementUri()));
+                ",", "rabbitmq://guest:guest@", "?management=" + nodes.getFirst().managementUri()));
   }
 
   /** The version of the servers, such as {@code 4.0.5}. */

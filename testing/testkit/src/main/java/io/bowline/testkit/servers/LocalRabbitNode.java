@@ -76,7 +76,7 @@ final class LocalRabbitNode {
 
   /** Prepares a node that is not part of a cluster. */
   LocalRabbitNode(ServerFileSystemRoot root, ServerWorkspace folder, LocalRabbitSetup setup) {
-    this(root, folder, setup, new ErlangIdentity("bowline", FreePorts.take(1).get(0)));
+    this(root, folder, setup, new ErlangIdentity("bowline", FreePorts.take(1).getFirst()));
   }
 
   LocalRabbitNode(

@@ -61,7 +61,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** The server that is the primary at the start, or since the last {@link #promote}. */
   public BrokerServer primary() {
-    return primaryAndReplica.get(0);
+    return primaryAndReplica.getFirst();
   }
 
   /** The server that is not the {@link #primary}. */
@@ -81,7 +81,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** Fails over as an operator does, and waits until all sentinels name the new primary. */
   public void promote() {
-    repeatUntilAnswerHas(sentinels.get(0), "SENTINEL FAILOVER " + MASTER_NAME, "+OK");
+    repeatUntilAnswerHas(sentinels.getFirst(), "SENTINEL FAILOVER " + MASTER_NAME, "+OK");
     Collections.swap(primaryAndReplica, 0, 1);
     sentinels.forEach(
         one -> repeatUntilAnswerHas(one, "INFO sentinel", ":" + port(primary()) + ","));

@@ -190,7 +190,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   /** The broker.conf of one more member of this cluster, with these lines. */
   String additionalBrokerConfig(Path home, String extraConfigLines) {
     int port = FreePorts.takeWithLower(2);
-    int replication = FreePorts.take(1).get(0);
+    int replication = FreePorts.take(1).getFirst();
     return BROKER_CONFIG.formatted(
             ports.namesrv(), port, replication, HostSystem.formatForConfig(home))
         + extraConfigLines;

@@ -89,7 +89,7 @@ class DeadLetterActionsTest {
   void reasonsThatDifferInIdsAreOneCause() {
     threeCauses();
     DeadLetterSummary summary = fixture.replay().summary(LONG);
-    Cause first = summary.causes().get(0);
+    Cause first = summary.causes().getFirst();
     assertEquals(
         new Cause(
             first.id(),
@@ -168,7 +168,7 @@ class DeadLetterActionsTest {
 
     assertEquals(1, fixture.replay().ids(Set.of("0")).discard(LONG).discarded());
     DeadLetterSummary rest = fixture.replay().summary(LONG);
-    assertEquals(List.of(1_099L, 1_099L), List.of(rest.letters(), rest.causes().get(0).letters()));
+    assertEquals(List.of(1_099L, 1_099L), List.of(rest.letters(), rest.causes().getFirst().letters()));
     assertEquals(0, fixture.replay().ids(Set.of("0")).limit(1).summary(LONG).letters());
     List<String> tested = new ArrayList<>();
     assertTrue(fixture.replay().where(letter -> tested.add(letter.id())).summary(LONG).complete());

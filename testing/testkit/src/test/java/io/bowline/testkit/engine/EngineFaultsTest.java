@@ -214,8 +214,8 @@ class EngineFaultsTest {
     assertEquals(9, ledger.all().size());
     List<Outgoing> dead = broker.stored("dead");
     assertEquals(List.of("4"), dead.stream().map(EngineFaultsTest::text).toList());
-    assertEquals("poison", dead.get(0).headers().get("bowline-dead-reason"));
-    assertEquals("2", dead.get(0).headers().get("bowline-dead-attempts"));
+    assertEquals("poison", dead.getFirst().headers().get("bowline-dead-reason"));
+    assertEquals("2", dead.getFirst().headers().get("bowline-dead-attempts"));
   }
 
   @Test

@@ -151,7 +151,7 @@ final class ProducersDistinguishedTest {
       throws InterruptedException {
     ReliableProducer producer = bowline.producer("shop").open();
     send(producer, 3);
-    Outgoing first = broker.stored(TOPIC).get(0);
+    Outgoing first = broker.stored(TOPIC).getFirst();
     try (Transport transport =
         Transports.open(TransportConfig.of(BrokerAddress.parse(broker.address())))) {
       transport

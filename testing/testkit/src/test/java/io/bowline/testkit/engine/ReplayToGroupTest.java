@@ -75,7 +75,7 @@ class ReplayToGroupTest {
     addMailer();
     List<String> warnings = fixture.replay().all().toAllGroups().run(LONG).warnings();
     assertTrue(
-        warnings.get(0).contains("to orders also reaches the groups [mailer]"), warnings::toString);
+        warnings.getFirst().contains("to orders also reaches the groups [mailer]"), warnings::toString);
     assertEquals(List.of("a"), ids("orders", "mailer"));
   }
 
@@ -102,7 +102,7 @@ class ReplayToGroupTest {
     addMailer();
     fixture.send(dead("a", "k"));
     fixture.replay().all().onlyToGroup().run(LONG);
-    Map<String, String> headers = handled("orders", "billing").get(0).headers();
+    Map<String, String> headers = handled("orders", "billing").getFirst().headers();
     Message copy = Message.to("orders").key("k").headers(headers);
     fixture.send(copy.id("forwarded"));
     try (ReliableProducer released = fixture.bowline.producer("billing.replay").open()) {
@@ -147,7 +147,7 @@ class ReplayToGroupTest {
 
     ReplayReport unnamed = fixture.replay().all().run(LONG);
     assertEquals(Map.of(Fate.NO_ORIGIN, 1L), unnamed.counts());
-    assertTrue(unnamed.warnings().get(0).contains("--to-topic"), unnamed::toString);
+    assertTrue(unnamed.warnings().getFirst().contains("--to-topic"), unnamed::toString);
     assertThrows(TransportException.class, () -> fixture.replay().all().toTopic("mails").run(LONG));
 
     assertEquals(1, fixture.replay().all().toTopic("refunds").run(LONG).replayed());
@@ -163,7 +163,7 @@ class ReplayToGroupTest {
 
     fixture.replay().all().toTopic("orders").toAllGroups().run(LONG);
 
-    assertFalse(handled("orders", "mailer").get(0).headers().containsKey(DeadLetterHeaders.TOPIC));
+    assertFalse(handled("orders", "mailer").getFirst().headers().containsKey(DeadLetterHeaders.TOPIC));
   }
 
   @Test
@@ -207,7 +207,7 @@ class ReplayToGroupTest {
 
     assertEquals(List.of(), fixture.replay().ids(Set.of("new")).dryRun().run(LONG).warnings());
     ReplayReport all = fixture.replay().all().dryRun().run(LONG);
-    assertTrue(all.warnings().get(0).contains("from 2020-01-01T00:00:00Z"), all::toString);
+    assertTrue(all.warnings().getFirst().contains("from 2020-01-01T00:00:00Z"), all::toString);
   }
 
   private static Message shed(String id) {

@@ -45,7 +45,7 @@ class SendLedgerTest {
   private static void assertFinding(String expected, SendLedger ledger) {
     List<String> findings = ledger.findings();
     assertEquals(1, findings.size(), findings::toString);
-    assertTrue(findings.get(0).startsWith(expected), findings::toString);
+    assertTrue(findings.getFirst().startsWith(expected), findings::toString);
   }
 
   @Test
@@ -129,7 +129,7 @@ class SendLedgerTest {
     ended(Outcome.CONFIRMED, "a", "b");
     arrived("b", 2);
     arrived("a", 1);
-    assertTrue(ledger.findings().get(0).startsWith("out of order"), ledger.findings()::toString);
+    assertTrue(ledger.findings().getFirst().startsWith("out of order"), ledger.findings()::toString);
   }
 
   @Test

@@ -78,7 +78,7 @@ final class TracesTest {
 
   private static SpanData only(List<SpanData> spans) {
     assertEquals(1, spans.size(), spans::toString);
-    return spans.get(0);
+    return spans.getFirst();
   }
 
   @Test

@@ -111,7 +111,7 @@ class TypedMessagesTest {
       untilAccepted();
     }
     assertEquals(List.of(100), handled);
-    assertEquals("text/x-count", broker.stored("counts").get(0).headers().get("content-type"));
+    assertEquals("text/x-count", broker.stored("counts").getFirst().headers().get("content-type"));
   }
 
   @Test
@@ -125,7 +125,7 @@ class TypedMessagesTest {
     assertEquals(List.of(7), handled);
     assertEquals(List.of("s3cret", "7"), codec.decoded, "each was decoded once");
     assertEquals(1, broker.stored("dead").size());
-    Outgoing dead = broker.stored("dead").get(0);
+    Outgoing dead = broker.stored("dead").getFirst();
     assertEquals("s3cret", new String(dead.body(), java.nio.charset.StandardCharsets.UTF_8));
     assertEquals("v", dead.headers().get("h"));
     assertEquals("1", dead.headers().get("bowline-dead-attempts"));

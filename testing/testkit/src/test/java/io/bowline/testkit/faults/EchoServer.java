@@ -23,7 +23,7 @@ final class EchoServer implements AutoCloseable {
 
   EchoServer() {
     try {
-      int port = FreePorts.take(1).get(0); // which stays reserved once it is closed
+      int port = FreePorts.take(1).getFirst(); // which stays reserved once it is closed
       listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

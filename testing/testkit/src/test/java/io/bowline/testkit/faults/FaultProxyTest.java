@@ -34,7 +34,7 @@ class FaultProxyTest {
 
   private final EchoServer server = new EchoServer();
   private final FaultProxy proxy =
-      FaultProxy.on(FreePorts.take(1).get(0), "127.0.0.1", server.port());
+      FaultProxy.on(FreePorts.take(1).getFirst(), "127.0.0.1", server.port());
 
   @AfterEach
   void close() {
@@ -281,7 +281,7 @@ class FaultProxyTest {
     InetAddress here = InetAddress.getLoopbackAddress();
     try (Socket taken = new Socket()) { // its port is reserved, and has no listener
       taken.bind(new InetSocketAddress(here, 0));
-      int port = FreePorts.take(1).get(0);
+      int port = FreePorts.take(1).getFirst();
       try (FaultProxy toClosedPort = FaultProxy.on(port, "127.0.0.1", taken.getLocalPort());
           Socket client = new Socket(here, port)) {
         client.setSoTimeout(PATIENT_MILLIS);
@@ -305,7 +305,7 @@ class FaultProxyTest {
   /** A closed socket goes on listening for as long as a thread is still in its accept. */
   @Test
   void aClosedProxyRefusesTheVeryNextConnection() throws IOException {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     InetAddress local = InetAddress.getLoopbackAddress();
     for (int round = 0; round < 200; round++) {
       try (FaultProxy closing = FaultProxy.on(port, "127.0.0.1", server.port());

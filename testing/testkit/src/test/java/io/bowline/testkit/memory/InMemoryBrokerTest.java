@@ -95,7 +95,7 @@ final class InMemoryBrokerTest {
     assertEquals(1, broker.unaccepted("beans", "cooks"));
     Heard heard = new Heard();
     try (Subscription subscription = subscribe(heard)) {
-      assertEquals("b", text(subscription.poll(10, LONG).get(0).body()));
+      assertEquals("b", text(subscription.poll(10, LONG).getFirst().body()));
     }
   }
 
@@ -115,7 +115,7 @@ final class InMemoryBrokerTest {
     broker.crash(doomed);
     assertThrows(TransportException.class, () -> held.poll(1, Duration.ZERO));
     try (Subscription next = subscribe(new Heard())) {
-      Delivery again = next.poll(10, LONG).get(0);
+      Delivery again = next.poll(10, LONG).getFirst();
       assertEquals(2, again.attempt());
       assertTrue(next.accept(again));
     }
@@ -128,10 +128,10 @@ final class InMemoryBrokerTest {
     confirmed(send("a"));
     Heard heard = new Heard();
     try (Subscription subscription = subscribe(heard)) {
-      Delivery first = subscription.poll(10, LONG).get(0);
+      Delivery first = subscription.poll(10, LONG).getFirst();
       broker.expireMembers("beans", "cooks");
       assertFalse(subscription.accept(first));
-      Delivery second = subscription.poll(10, LONG).get(0);
+      Delivery second = subscription.poll(10, LONG).getFirst();
       assertEquals(2, second.attempt());
       assertEquals(List.of("assigned [0, 1]", "lost [0, 1]", "assigned [0, 1]"), heard.events);
       assertTrue(subscription.accept(second));
@@ -144,7 +144,7 @@ final class InMemoryBrokerTest {
     confirmed(send("a"));
     Transport doomed = Transports.open(config());
     Subscription held = doomed.subscribe(new SubscriptionSpec("beans", "cooks", 5), new Heard());
-    assertTrue(held.accept(held.poll(10, LONG).get(0)));
+    assertTrue(held.accept(held.poll(10, LONG).getFirst()));
     broker.crash(doomed);
     assertEquals(1, broker.unaccepted("beans", "cooks"));
   }

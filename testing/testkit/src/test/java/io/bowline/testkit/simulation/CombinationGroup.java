@@ -344,7 +344,7 @@ final class CombinationGroup {
 
     private List<String> keys(List<Received> messages) {
       if (scenario.has(Feature.ORDER_PER_LANE)) {
-        return List.of("lane " + messages.get(0).origin().lane());
+        return List.of("lane " + messages.getFirst().origin().lane());
       }
       return messages.stream().flatMap(message -> message.key().stream()).distinct().toList();
     }

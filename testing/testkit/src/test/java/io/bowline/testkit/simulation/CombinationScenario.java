@@ -412,7 +412,7 @@ final class CombinationScenario {
     broker.dropRandomMember();
     group.start();
     pass(time.randomDurationUpTo(500));
-    CombinationGroup.Member leaving = group.members.remove(0);
+    CombinationGroup.Member leaving = group.members.removeFirst();
     // The claims of the dedupe store expire in real time, so that they would outlast a crash.
     if (has(Feature.DEDUPE) || time.chance(0.5)) {
       runOn(leaving.machine, leaving.consumer()::close);

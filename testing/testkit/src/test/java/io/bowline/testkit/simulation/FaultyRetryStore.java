@@ -298,7 +298,7 @@ final class FaultyRetryStore {
       for (Leased one : all) {
         List<Copy> copies = one.messages().stream().map(row -> copy(row.content())).toList();
         ledger.note(member, "leases " + copies);
-        String key = copies.get(0).sent().key;
+        String key = copies.getFirst().sent().key;
         Grant grant = new Grant(member, token, key, time.nowNanos() + term.toNanos());
         copies.forEach(copy -> leased.put(copy, grant));
         byQueueAndToken.put(List.of(one.id(), token), grant);

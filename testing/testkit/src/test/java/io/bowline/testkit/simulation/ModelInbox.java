@@ -47,7 +47,7 @@ final class ModelInbox implements Handler, BatchHandler, HandlerStores.Source, R
     HandlerCallContext.registerStores(stores);
     probe();
     if (stores.isVersionGuard()) {
-      requireNumberOfSender(messages.get(0));
+      requireNumberOfSender(messages.getFirst());
     }
     work.handle(messages);
   }

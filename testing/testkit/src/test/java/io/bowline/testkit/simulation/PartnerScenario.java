@@ -107,7 +107,7 @@ final class PartnerScenario {
             ? order -> callPartner(partner, order)
             : new ModelInbox(
                 false,
-                one -> callPartner(partner, one.get(0)),
+                one -> callPartner(partner, one.getFirst()),
                 () -> time.nowNanos() < inboxDownFor.toNanos());
     SimulatedFaultRates network = new SimulatedFaultRates(time);
     network.endFaults();
@@ -125,7 +125,7 @@ final class PartnerScenario {
     try {
       service.start(() -> started.add(settings.apply(builder).start(handler)), "start");
       time.runUntil(() -> handled + deadLetters >= orders, longest);
-      return new Result(handled, deadLetters, started.get(0).health().reason());
+      return new Result(handled, deadLetters, started.getFirst().health().reason());
     } finally {
       time.crash(service);
       time.crash(broker.machine());

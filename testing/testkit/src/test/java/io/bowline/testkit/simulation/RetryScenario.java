@@ -284,7 +284,7 @@ final class RetryScenario {
       int choice = time.random().nextInt(4);
       ledger.note("operator", List.of("skips ", "edits ", "fixes ", "retries ").get(choice) + id);
       if (choice == 0) {
-        ledger.copy(keys.messages(key, 1).get(0).message().headers()).sent().skipped = true;
+        ledger.copy(keys.messages(key, 1).getFirst().message().headers()).sent().skipped = true;
         ledger.count(Seen.OPERATOR_SKIPS, keys.skip(key, id));
       } else if (choice == 1) {
         ledger.count(Seen.OPERATOR_EDITS, keys.edit(key, id, EDITED.getBytes(UTF_8)));
@@ -378,7 +378,7 @@ final class RetryScenario {
 
     private void handle(List<Received> messages) {
       machine.throwIfCrashed();
-      boolean stored = !messages.get(0).text().equals(SENT);
+      boolean stored = !messages.getFirst().text().equals(SENT);
       List<Copy> copies = messages.stream().map(one -> ledger.copy(one.headers())).toList();
       List<Call> calls = copies.stream().map(copy -> call(copy, stored)).toList();
       ledger.note(machine, "begins " + copies + (stored ? " from the store" : ""));
@@ -393,7 +393,7 @@ final class RetryScenario {
             Seen.PAUSE_DURING_A_STORED_CALL, stored && consumer != null && consumer.isPaused());
         messages.forEach(message -> failAsPlanned(message, stored));
         if (stored && mishap(0.2)) { // it may meet the removal of the last row
-          send(copies.get(0).sent().key);
+          send(copies.getFirst().sent().key);
           machine.sleepInVirtualTime(time.randomDurationUpTo(5));
         }
         ledger.note(machine, "has done " + copies);

@@ -179,8 +179,8 @@ final class TrafficScenario {
 
   /** Pauses the first member for this span. */
   void pauseBetween(Duration from, Duration to) {
-    time.schedule(service, from, () -> members.get(0).pause());
-    time.schedule(service, to, () -> members.get(0).resume());
+    time.schedule(service, from, () -> members.getFirst().pause());
+    time.schedule(service, to, () -> members.getFirst().resume());
   }
 
   /** Runs until each order is handled or a dead letter, and checks that no key was reordered. */
@@ -207,7 +207,7 @@ final class TrafficScenario {
       lastPagedAt = now();
       if (pagedAt == null) {
         pagedAt = now();
-        healthAtPage = members.get(0).health().reason();
+        healthAtPage = members.getFirst().health().reason();
       }
     }
     time.schedule(service, SCRAPE_INTERVAL, this::scrape);

@@ -143,9 +143,9 @@ class TestCertificatesTest {
       RSAPublicKey published = (RSAPublicKey) store.getCertificate(alias).getPublicKey();
       assertEquals(published.getModulus(), key.getModulus());
     }
-    Certificate authority = certificates(CERTIFICATES.authority()).get(0);
+    Certificate authority = certificates(CERTIFICATES.authority()).getFirst();
     authority.verify(authority.getPublicKey());
-    certificates(CERTIFICATES.server().certificate()).get(0).verify(authority.getPublicKey());
+    certificates(CERTIFICATES.server().certificate()).getFirst().verify(authority.getPublicKey());
   }
 
   private static List<Certificate> certificates(Path pem)

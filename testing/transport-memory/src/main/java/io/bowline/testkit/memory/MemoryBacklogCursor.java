@@ -32,7 +32,7 @@ final class MemoryBacklogCursor implements BacklogCursor {
   }
 
   private void addToSnapshot(StoredMessage stored, GroupLaneQueue lane) {
-    retainedByLane.get(retainedByLane.size() - 1).add(stored);
+    retainedByLane.getLast().add(stored);
     if (!lane.isUnaccepted(stored.offset())) {
       acceptedPositions.add(new LaneOffset(lane.laneNumber, stored.offset()));
     }

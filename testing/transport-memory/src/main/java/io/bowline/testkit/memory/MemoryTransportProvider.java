@@ -18,7 +18,7 @@ public final class MemoryTransportProvider implements TransportProvider {
 
   @Override
   public Transport open(TransportConfig config) {
-    String host = config.address().hosts(0).get(0);
+    String host = config.address().hosts(0).getFirst();
     String name = host.substring(0, host.lastIndexOf(':'));
     return MemoryTransport.open(InMemoryBroker.named(name), config);
   }

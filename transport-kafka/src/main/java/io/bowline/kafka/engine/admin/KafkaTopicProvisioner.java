@@ -282,7 +282,7 @@ public final class KafkaTopicProvisioner {
             prefetched.getOrAskForBrokers(admin),
             requestTimeout,
             describeOperation("Asking for the brokers", spec));
-    return Math.min(KafkaTopicChecks.RECOMMENDED_REPLICAS, Math.max(1, brokers.size()));
+    return Math.clamp(brokers.size(), 1, KafkaTopicChecks.RECOMMENDED_REPLICAS);
   }
 
   private Optional<TopicDescription> findTopic(String topic) {

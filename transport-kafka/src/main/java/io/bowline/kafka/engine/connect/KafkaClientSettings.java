@@ -516,6 +516,6 @@ public final class KafkaClientSettings {
    * at all.
    */
   public static int toPositiveMillis(Duration duration) {
-    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis()));
+    return Math.clamp(duration.toMillis(), 1, Integer.MAX_VALUE);
   }
 }

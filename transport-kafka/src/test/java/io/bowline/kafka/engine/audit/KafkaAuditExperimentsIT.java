@@ -227,7 +227,7 @@ final class KafkaAuditExperimentsIT {
   }
 
   private TopicAudit audit(Audited use) {
-    return bowline.audit(List.of(use)).topics().get(0);
+    return bowline.audit(List.of(use)).topics().getFirst();
   }
 
   private void applyRemedy(String topic, String remedy) {
@@ -367,7 +367,7 @@ final class KafkaAuditExperimentsIT {
     return Objects.requireNonNull(
             observe(() -> observer.describeTopics(List.of(topic)).allTopicNames()).get(topic))
         .partitions()
-        .get(0);
+        .getFirst();
   }
 
   /** Repeats a request that went to a frozen node, or to one that does not know the topic yet. */
@@ -382,7 +382,7 @@ final class KafkaAuditExperimentsIT {
                 .handle((answer, failure) -> failure == null && answers.add(answer))
                 .toCompletableFuture()
                 .join());
-    return answers.get(0);
+    return answers.getFirst();
   }
 
   private static Set<Integer> ids(Collection<Node> nodes) {

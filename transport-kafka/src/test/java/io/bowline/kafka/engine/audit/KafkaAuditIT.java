@@ -76,7 +76,7 @@ final class KafkaAuditIT {
   }
 
   private TopicAudit audit(String topic) {
-    return bowline.audit(topic).topics().get(0);
+    return bowline.audit(topic).topics().getFirst();
   }
 
   private static void status(Status expected, TopicAudit audit, String check) {
@@ -255,7 +255,7 @@ final class KafkaAuditIT {
     try (Bowline alone = Patience.connect(address)) {
       alone.admin().ensure(TopicSpec.of(topic).lanes(1));
       AuditReport report = alone.audit(topic);
-      TopicAudit audit = report.topics().get(0);
+      TopicAudit audit = report.topics().getFirst();
       assertEquals(Durability.LOCAL, audit.durability());
       status(Status.FAIL, audit, "replication-factor");
       status(Status.FAIL, audit, "min-insync-replicas");

@@ -54,7 +54,7 @@ final class KafkaRefusedAuditIT {
       int refused = 0;
       do {
         untilRefusal.set(++refused);
-        assertEquals(topic, bowline.audit(AuditMode.WARN, uses).topics().get(0).topic());
+        assertEquals(topic, bowline.audit(AuditMode.WARN, uses).topics().getFirst().topic());
       } while (untilRefusal.get() <= 0);
       assertTrue(refused > 10, "requests: " + refused);
     }
@@ -64,7 +64,7 @@ final class KafkaRefusedAuditIT {
   @EnumSource(names = {"INVALID_REQUEST", "UNSUPPORTED_VERSION", "POLICY_VIOLATION"})
   void settingsThatABrokerDoesNotOfferOnlyWarn(Errors error) throws Exception {
     try (Bowline bowline = connectRefusing(error, "describeConfigs"::equals)) {
-      TopicAudit audit = bowline.audit(uses).topics().get(0);
+      TopicAudit audit = bowline.audit(uses).topics().getFirst();
       for (String check : List.of("auto-create-topics", "cleanup-policy", "dead-letters")) {
         assertEquals(Status.UNVERIFIABLE, audit.finding(check).status(), check);
         assertEquals(Severity.WARNING, audit.finding(check).check().severity(), check);
@@ -78,7 +78,7 @@ final class KafkaRefusedAuditIT {
     try (Bowline bowline =
         connectRefusing(Errors.GROUP_AUTHORIZATION_FAILED, request -> request.contains("Group"))) {
       for (AuditReport report : List.of(bowline.audit(uses), bowline.audit(AuditMode.WARN, uses))) {
-        Finding group = report.topics().get(0).finding("group");
+        Finding group = report.topics().getFirst().finding("group");
         assertEquals(Status.UNVERIFIABLE, group.status(), group::toString);
         assertTrue(group.remedy().contains("describe the group"), group::toString);
       }

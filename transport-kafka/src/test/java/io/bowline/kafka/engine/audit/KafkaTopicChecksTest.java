@@ -30,7 +30,7 @@ final class KafkaTopicChecksTest {
       List.of(new Node(1, "a", 1), new Node(2, "b", 1), new Node(3, "c", 1));
   private static final TopicDescription TOPIC =
       new TopicDescription(
-          "orders", false, List.of(new TopicPartitionInfo(0, NODES.get(0), NODES, NODES)));
+          "orders", false, List.of(new TopicPartitionInfo(0, NODES.getFirst(), NODES, NODES)));
 
   private static TopicOrBrokerConfig reported(Map<String, String> settings) {
     return new TopicOrBrokerConfig(
@@ -162,7 +162,7 @@ final class KafkaTopicChecksTest {
     List<Node> one = NODES.subList(0, 1);
     TopicDescription single =
         new TopicDescription(
-            "orders", false, List.of(new TopicPartitionInfo(0, one.get(0), one, one)));
+            "orders", false, List.of(new TopicPartitionInfo(0, one.getFirst(), one, one)));
     List<Finding> findings =
         new KafkaTopicChecks("orders", Fact.of(single), Fact.of(reported(Map.of()))).checkAll(1);
     assertEquals(

@@ -51,7 +51,7 @@ final class CommitModel {
     }
 
     long end() {
-      return offsets.get(offsets.size() - 1) + 1;
+      return offsets.getLast() + 1;
     }
 
     /** What the model would commit. */

@@ -189,7 +189,7 @@ final class FinishedOffsetsTest {
     Member member = new Member(10, GOLDEN);
     member.passMillis(20);
     assertEquals(0, member.client.commits);
-    member.accept(member.read(10, 11, EPOCH).get(0));
+    member.accept(member.read(10, 11, EPOCH).getFirst());
     member.passMillis(20);
     assertEquals(TOPIC + ";finished=11:3:0,2,2,1.", member.committed().metadata());
   }

@@ -160,7 +160,7 @@ final class KafkaSubscriptionTest {
   void fetchedButUndeliveredRecordsAreNotCommitted() {
     store(LANE_0, 0, 3);
     List<Delivery> one = subscription.poll(1, PATIENCE);
-    subscription.accept(one.get(0));
+    subscription.accept(one.getFirst());
     subscription.poll(0, Duration.ZERO);
     assertEquals(offset(LANE_0, 1), consumer.lastCommit);
   }
@@ -170,7 +170,7 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 50_000);
     int polls = 0;
     for (int offset = 0; consumer.commits < 3; offset++, polls++) {
-      subscription.accept(subscription.poll(1, PATIENCE).get(0));
+      subscription.accept(subscription.poll(1, PATIENCE).getFirst());
       assertTrue(offset < 49_999, "no third commit while 50,000 deliveries flowed");
     }
     assertTrue(polls > consumer.commits, "each poll committed");
@@ -193,7 +193,7 @@ final class KafkaSubscriptionTest {
       client.addRecord(new ConsumerRecord<>("orders", 0, offset, null, new byte[0]));
     }
     for (int offset = 0; offset < 1_000; offset++) {
-      rarely.accept(rarely.poll(1, PATIENCE).get(0));
+      rarely.accept(rarely.poll(1, PATIENCE).getFirst());
       rarely.poll(1, lane -> 0, Duration.ZERO);
     }
     assertTrue(client.commits <= 1, client.commits + " commits");
@@ -318,13 +318,13 @@ final class KafkaSubscriptionTest {
         new ConsumerRecord<>("orders", 0, 0, new byte[1], new byte[10]);
     record.headers().add("name", new byte[100]).add("null", null);
     consumer.addRecord(record);
-    assertEquals(119, subscription.poll(1, PATIENCE).get(0).size());
+    assertEquals(119, subscription.poll(1, PATIENCE).getFirst().size());
   }
 
   @Test
   void aCommitHeldUpByARebalanceIsTriedAgain() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(1, PATIENCE).get(0));
+    subscription.accept(subscription.poll(1, PATIENCE).getFirst());
     consumer.commitFailures.add(new RebalanceInProgressException());
     consumer.commitFailures.add(new TimeoutException("slow"));
     consumer.commitFailures.add(new CommitFailedException());
@@ -340,7 +340,7 @@ final class KafkaSubscriptionTest {
     consumer.answers = false;
     store(LANE_0, 0, 3);
     for (int i = 0; i < 3; i++) {
-      subscription.accept(subscription.poll(1, PATIENCE).get(0));
+      subscription.accept(subscription.poll(1, PATIENCE).getFirst());
       subscription.poll(1, lane -> 0, SHORT);
     }
     assertEquals(1, consumer.unanswered.size());
@@ -367,7 +367,7 @@ final class KafkaSubscriptionTest {
   @Test
   void closingCommitsBetweenTwoRoundsOfARebalanceAndTakesNoNewLane() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    subscription.accept(subscription.poll(10, PATIENCE).getFirst());
     lanes.heard.clear();
     consumer.rebalancing = true;
     consumer.schedulePollTask(() -> {
@@ -383,7 +383,7 @@ final class KafkaSubscriptionTest {
   @Test
   void closingCommitsNothingOfALaneThatIsLostMeanwhile() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    subscription.accept(subscription.poll(10, PATIENCE).getFirst());
     consumer.commitFailures.add(new CommitFailedException());
     consumer.schedulePollTask(() -> consumer.lose(LANE_0));
     subscription.close();
@@ -393,7 +393,7 @@ final class KafkaSubscriptionTest {
   @Test
   void closingEndsAlthoughARebalanceDoesNot() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    subscription.accept(subscription.poll(10, PATIENCE).getFirst());
     consumer.rebalancing = true;
     subscription.close();
     assertTrue(consumer.closed());
@@ -402,7 +402,7 @@ final class KafkaSubscriptionTest {
   @Test
   void aFailedPeriodicCommitIsRepeatedWithoutFurtherMessages() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(1, PATIENCE).get(0));
+    subscription.accept(subscription.poll(1, PATIENCE).getFirst());
     consumer.commitFailures.add(new TimeoutException("slow"));
     pollWithoutRoomUntil(() -> consumer.lastCommit.equals(offset(LANE_0, 1)));
   }
@@ -410,7 +410,7 @@ final class KafkaSubscriptionTest {
   @Test
   void aPeriodicCommitWithoutPermissionEndsTheSubscription() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(1, PATIENCE).get(0));
+    subscription.accept(subscription.poll(1, PATIENCE).getFirst());
     consumer.commitFailures.add(GroupAuthorizationException.forGroupId("billing"));
     assertThrows(TransportException.class, () -> subscription.poll(1, lane -> 0, PATIENCE));
   }
@@ -476,11 +476,11 @@ final class KafkaSubscriptionTest {
   @Test
   void aPositionPassedByRetentionGoesOnAtTheOldest() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    subscription.accept(subscription.poll(10, PATIENCE).getFirst());
     consumer.updateBeginningOffsets(Map.of(LANE_0, 5L));
     broker.oldest = 5;
     store(LANE_0, 5, 6);
-    assertEquals("5", subscription.poll(10, PATIENCE).get(0).position());
+    assertEquals("5", subscription.poll(10, PATIENCE).getFirst().position());
     assertEquals(List.of("assigned [0, 1]", "RETENTION 0"), lanes.heard, "no delivery is void");
   }
 
@@ -524,14 +524,14 @@ final class KafkaSubscriptionTest {
     assertEquals(Map.of(), consumer.lastCommit);
     broker.failure = null;
     broker.commit = new OffsetAndMetadata(7, watch.commitMetadata(TOPIC));
-    assertEquals("7", subscription.poll(10, PATIENCE).get(0).position());
+    assertEquals("7", subscription.poll(10, PATIENCE).getFirst().position());
   }
 
   /** The client may have taken a leader epoch of the deleted topic from a commit. */
   @Test
   void aTopicThatWasCreatedAgainIsReadByAnotherClient() {
     store(LANE_0, 0, 1);
-    Delivery old = subscription.poll(10, PATIENCE).get(0);
+    Delivery old = subscription.poll(10, PATIENCE).getFirst();
     broker.topic = Uuid.randomUuid();
     broker.commit = null;
     for (int i = 0; i < SubscribedTopicMonitor.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
@@ -546,7 +546,7 @@ final class KafkaSubscriptionTest {
         List.of("assigned [0, 1]", "lost [0, 1]", "assigned [0]", "DELETION 0"), lanes.heard);
     assertEquals(offset(LANE_0, 0), second.lastCommit);
     second.addRecord(new ConsumerRecord<>("orders", 0, 0, null, new byte[0]));
-    assertEquals(1, subscription.poll(10, PATIENCE).get(0).attempt());
+    assertEquals(1, subscription.poll(10, PATIENCE).getFirst().attempt());
   }
 
   @Test
@@ -569,7 +569,7 @@ final class KafkaSubscriptionTest {
   @Test
   void anInterruptedThreadPollsNothingAndClosesInOrder() {
     store(LANE_0, 0, 1);
-    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    subscription.accept(subscription.poll(10, PATIENCE).getFirst());
     assertEquals(List.of(), subscription.poll(0, Duration.ZERO)); // commits, so no commit is due
     store(LANE_0, 1, 2);
     Thread.currentThread().interrupt();
@@ -583,7 +583,7 @@ final class KafkaSubscriptionTest {
   @Test
   void afterCloseAcceptAndPollAreRefused() {
     store(LANE_0, 0, 1);
-    Delivery one = subscription.poll(10, PATIENCE).get(0);
+    Delivery one = subscription.poll(10, PATIENCE).getFirst();
     subscription.close();
     subscription.close();
     assertFalse(subscription.accept(one));

@@ -143,7 +143,7 @@ final class PartitionProgressTest {
       }
       List.copyOf(open).forEach(this::succeed);
       commit();
-      assertEquals(records.get(records.size() - 1) + 1, committed, name);
+      assertEquals(records.getLast() + 1, committed, name);
       assertEquals(0, unprocessed.size(), name);
     }
 

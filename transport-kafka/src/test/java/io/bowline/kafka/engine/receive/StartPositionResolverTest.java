@@ -86,7 +86,7 @@ final class StartPositionResolverTest {
 
   private long incidentAt(long position) {
     positions.onOffsetRejected(0, position, now);
-    return Objects.requireNonNull(next().get(0).loss()).incident();
+    return Objects.requireNonNull(next().getFirst().loss()).incident();
   }
 
   @Test

@@ -101,7 +101,7 @@ final class KafkaOrderTest {
     unused = second.whenComplete((receipt, failure) -> meanwhile.add(fixture.send("d")));
     fixture.producer().errorNext(new NetworkException("cut"));
     assertEquals(Verdict.NOT_STORED, failure(third).verdict());
-    assertEquals(Verdict.NOT_STORED, failure(meanwhile.get(0)).verdict());
+    assertEquals(Verdict.NOT_STORED, failure(meanwhile.getFirst()).verdict());
     unused = fixture.send("a");
     assertEquals("aa", fixture.producer().sent());
   }
@@ -128,9 +128,9 @@ final class KafkaOrderTest {
     List<CompletableFuture<Receipt>> sends = fixture.sendUntilTaken("c");
     assertEquals(Verdict.UNKNOWN, failure(second).verdict());
     assertEquals(2, fixture.opened.size());
-    assertTrue(fixture.opened.get(0).closed());
+    assertTrue(fixture.opened.getFirst().closed());
     assertTrue(fixture.producer().completeNext());
-    assertEquals("c", sends.remove(sends.size() - 1).join().messageId());
+    assertEquals("c", sends.removeLast().join().messageId());
     sends.forEach(early -> assertEquals(Verdict.NOT_STORED, failure(early).verdict()));
     assertEquals(
         List.of("lost publishing: OutOfOrderSequenceException", "restored publishing"),

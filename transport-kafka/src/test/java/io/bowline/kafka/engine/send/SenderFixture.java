@@ -62,7 +62,7 @@ public final class SenderFixture implements BrokerEvents, AutoCloseable {
   }
 
   public ScriptedProducer producer() {
-    return opened.get(opened.size() - 1);
+    return opened.getLast();
   }
 
   /** Sends a message whose id and body are this letter, to lane 2. */

@@ -274,7 +274,7 @@ public final class RabbitAdmin
     if (queues.kinds().isEmpty()) {
       return Part.compared(settingLabel, "" + wanted, "a named queue, which is used as it is");
     }
-    Part first = queues.parts().get(0);
+    Part first = queues.parts().getFirst();
     if (first.state() != State.PRESENT && first.state() != State.DIFFERENT) {
       return new Part(settingLabel, first.state(), "" + wanted, first.found());
     }
@@ -287,7 +287,7 @@ public final class RabbitAdmin
    */
   private record TopicProvisionResult(TopicLayout layout, List<Part> parts) {
     boolean isNew() {
-      return parts.get(0).state() == State.MADE;
+      return parts.getFirst().state() == State.MADE;
     }
   }
 
@@ -592,7 +592,7 @@ public final class RabbitAdmin
                     : "Group '%s' has no queue of its own: check its name. ".formatted(group),
                 topic,
                 (unnamed.size() == 1 ? "the queue " : "the queues ") + String.join(", ", unnamed),
-                isQueue ? group : unnamed.get(0)));
+                isQueue ? group : unnamed.getFirst()));
   }
 
   /** Declares the exchanges of a topic; false if it is foreign, or has another number of lanes. */

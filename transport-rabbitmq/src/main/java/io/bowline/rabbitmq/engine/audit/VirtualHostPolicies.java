@@ -131,7 +131,7 @@ record VirtualHostPolicies(
     if (definitions.size() > 1) {
       throw new Undecided("several policies with the same priority match " + name);
     }
-    return definitions.isEmpty() ? Map.of() : definitions.get(0);
+    return definitions.isEmpty() ? Map.of() : definitions.getFirst();
   }
 
   private static boolean appliesTo(String scope, String... kinds) {

@@ -92,7 +92,7 @@ final class DeadLetterPrefetchLimit {
         Math.max(
             Math.min(3L * lettersByLane[lane], fitting),
             spillsToDisk ? lettersByLane[lane] / 2 : 0);
-    return (int) Math.max(1, Math.min(MAX_PREFETCH_STEP, step));
+    return Math.clamp(step, 1, MAX_PREFETCH_STEP);
   }
 
   /** How many more letters of a lane a dry run may request; not positive at its limit. */

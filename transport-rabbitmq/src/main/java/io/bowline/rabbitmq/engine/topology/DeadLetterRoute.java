@@ -96,7 +96,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     Map<String, Object> headers = new HashMap<>(found);
     List<Map<?, ?>> earlier = toAmqpTables(headers.remove(EARLIER_DEATHS_HEADER));
     List<Map<?, ?>> later = toAmqpTables(headers.get(DEATHS_HEADER));
-    if (!earlier.isEmpty() && indexOf(earlier.get(0), later) < 0) {
+    if (!earlier.isEmpty() && indexOf(earlier.getFirst(), later) < 0) {
       headers.put(DEATHS_HEADER, mergeDeaths(later, earlier));
     }
     return new Delivery(

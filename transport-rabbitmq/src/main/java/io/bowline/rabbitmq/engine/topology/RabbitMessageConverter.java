@@ -326,7 +326,7 @@ public final class RabbitMessageConverter {
     }
     Object count = countHeader == null ? null : headersOrEmpty(properties).get(countHeader);
     long counted = count instanceof Number number ? number.longValue() : 1;
-    return (int) Math.max(1, Math.min(counted, GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT));
+    return Math.clamp(counted, 1, GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT);
   }
 
   /**

@@ -201,7 +201,7 @@ final class ExperimentTopic implements AutoCloseable {
 
   TopicAudit audit() {
     try (Bowline bowline = Patience.connect(address)) {
-      return bowline.audit(List.of(use)).topics().get(0);
+      return bowline.audit(List.of(use)).topics().getFirst();
     }
   }
 

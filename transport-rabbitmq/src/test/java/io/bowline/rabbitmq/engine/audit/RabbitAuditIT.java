@@ -93,11 +93,11 @@ final class RabbitAuditIT {
   }
 
   private TopicAudit audit(String name) {
-    return bowline.audit(name).topics().get(0);
+    return bowline.audit(name).topics().getFirst();
   }
 
   private TopicAudit audit(Audited use) {
-    return bowline.audit(List.of(use)).topics().get(0);
+    return bowline.audit(List.of(use)).topics().getFirst();
   }
 
   private static Status status(TopicAudit audit, String check) {
@@ -204,7 +204,7 @@ final class RabbitAuditIT {
     try (Channel channel = plain.createChannel()) {
       channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic"));
       Provisioning found = bowline.admin().ensure(TopicSpec.of(name).lanes(1).groups("billing"));
-      Part part = found.parts(Part.State.DIFFERENT).get(0);
+      Part part = found.parts(Part.State.DIFFERENT).getFirst();
       assertEquals("queue " + queue, part.what());
       assertTrue(part.wanted().contains("x-queue-type=quorum"), part::toString);
       assertEquals("{x-queue-type=classic}", part.found());
@@ -366,7 +366,7 @@ final class RabbitAuditIT {
   @Test
   void withoutTheManagementApiNothingIsVerified() {
     try (Bowline alone = Patience.connect(withoutManagement())) {
-      TopicAudit audit = alone.audit(topic).topics().get(0);
+      TopicAudit audit = alone.audit(topic).topics().getFirst();
       assertEquals(audit.findings().size(), audit.findings(Status.UNVERIFIABLE).size());
       assertEquals(Durability.UNVERIFIED, audit.durability());
       assertFalse(audit.isFine());
@@ -386,14 +386,14 @@ final class RabbitAuditIT {
     management.addUser("mute", "mute", ".*");
     String address = server.address().replace("guest:guest", "mute:mute");
     try (Bowline mute = Patience.connect(address)) {
-      TopicAudit audit = mute.audit(topic).topics().get(0);
+      TopicAudit audit = mute.audit(topic).topics().getFirst();
       assertEquals(Status.UNVERIFIABLE, status(audit, "queue-type"));
       assertTrue(audit.finding("queue-type").remedy().contains("monitoring"), audit::toString);
       assertFalse(audit.toString().contains("mute:mute"));
     }
     String nowhere = withoutManagement() + "?management=http://127.0.0.1:1";
     try (Bowline lost = Patience.connect(nowhere)) {
-      assertEquals(Status.UNVERIFIABLE, status(lost.audit(topic).topics().get(0), "queue-type"));
+      assertEquals(Status.UNVERIFIABLE, status(lost.audit(topic).topics().getFirst(), "queue-type"));
     }
   }
 
@@ -414,7 +414,7 @@ final class RabbitAuditIT {
     String address =
         withoutManagement() + "?management=http://127.0.0.1:" + other.getAddress().getPort();
     try (Bowline misled = Patience.connect(address)) {
-      TopicAudit audit = misled.audit(topic).topics().get(0);
+      TopicAudit audit = misled.audit(topic).topics().getFirst();
       assertEquals(audit.findings(), audit.findings(Status.UNVERIFIABLE));
     } finally {
       other.stop(0);
@@ -449,7 +449,7 @@ final class RabbitAuditIT {
   @Test
   void anAmqpAddressReachesTheSameBroker() {
     try (Bowline amqp = Patience.connect(withoutManagement().replace("rabbitmq://", "amqp://"))) {
-      assertEquals(topic, amqp.audit(topic).topics().get(0).topic());
+      assertEquals(topic, amqp.audit(topic).topics().getFirst().topic());
     }
   }
 
@@ -494,7 +494,7 @@ final class RabbitAuditIT {
 
     try (Bowline naming =
         Patience.connect(server.address() + "&queue." + use.topic() + "/mail=" + other)) {
-      assertTrue(criticalChecks(naming.audit(List.of(use)).topics().get(0)).contains("queue-type"));
+      assertTrue(criticalChecks(naming.audit(List.of(use)).topics().getFirst()).contains("queue-type"));
     }
   }
 
@@ -614,7 +614,7 @@ final class RabbitAuditIT {
     TopicAudit audit = TopicAuditor.audit(batch, use.groups("late"));
     assertEquals(Status.PASS, audit.finding("group").status(), audit::toString);
     assertEquals(
-        bowline.audit(use.topic()).topics().get(0).finding("groups"), audit.finding("groups"));
+        bowline.audit(use.topic()).topics().getFirst().finding("groups"), audit.finding("groups"));
   }
 
   @Test

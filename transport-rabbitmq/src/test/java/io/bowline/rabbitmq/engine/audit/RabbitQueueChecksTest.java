@@ -233,9 +233,9 @@ final class RabbitQueueChecksTest {
             queue -> Reach.NONE);
     List<Finding> findings =
         List.of(
-            checks.checkAll().get(0),
-            checks.checkAsQueuesOfOthers().get(0),
-            checks.checkAsDeadLetterQueues(Set.of()).get(0));
+            checks.checkAll().getFirst(),
+            checks.checkAsQueuesOfOthers().getFirst(),
+            checks.checkAsDeadLetterQueues(Set.of()).getFirst());
     assertEquals(
         List.of(false, true, true),
         findings.stream().map(one -> SideQueueFindings.isAboutSideQueue(one, "t")).toList());

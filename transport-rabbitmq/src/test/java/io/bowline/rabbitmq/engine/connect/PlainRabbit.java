@@ -141,7 +141,7 @@ public final class PlainRabbit implements PlainClient {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return got.get(0);
+    return got.getFirst();
   }
 
   private static String shown(@Nullable Object value) {

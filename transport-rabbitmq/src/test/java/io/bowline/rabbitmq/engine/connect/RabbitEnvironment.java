@@ -167,7 +167,7 @@ public final class RabbitEnvironment implements AutoCloseable {
           }
           return !failures.isEmpty();
         });
-    return failures.get(0);
+    return failures.getFirst();
   }
 
   /** Whether a send ends CONFIRMED. */
@@ -186,7 +186,7 @@ public final class RabbitEnvironment implements AutoCloseable {
     Patience.until(
         "a delivery comes",
         () -> got.addAll(subscription.poll(1, Duration.ofMillis(200))) && !got.isEmpty());
-    return got.get(0);
+    return got.getFirst();
   }
 
   /** Of a plain client's message that outlives a restart. */

@@ -223,7 +223,7 @@ final class RabbitFailuresIT {
   void anotherNodeTakesOverWhereTheOneInUseDies() {
     try (LocalRabbit first = LocalRabbit.startNewest()) {
       env.ensure(1);
-      String second = env.config().address().hosts(5672).get(0);
+      String second = env.config().address().hosts(5672).getFirst();
       String both =
           first.address().replaceAll("\\?.*", "") + "," + second + "?address.order=listed";
       TransportConfig config = Patience.config(both).events(events);

@@ -104,7 +104,7 @@ final class RabbitSendingIT {
     env.transport().admin().ensure(new TopicSpec(other, 1, List.of("g")));
     env.management().addUser("reader", "secret", ".*-open.*");
     TransportConfig config = env.config();
-    String host = config.address().hosts(5672).get(0);
+    String host = config.address().hosts(5672).getFirst();
     Transport limited = env.open(Patience.config("rabbitmq://reader:secret@" + host));
     Outgoing allowed = new Outgoing("id", other, 0, null, Map.of(), new byte[0]);
     RabbitEnvironment.result(limited.send(allowed));
@@ -225,7 +225,7 @@ final class RabbitSendingIT {
       long refused = both.stream().filter(each -> !succeeded(each)).count();
       assertEquals(1, refused, "of two");
       int lanes = env.open(Map.of()).lanes(topic);
-      assertEquals(succeeded(both.get(0)) ? 3 : 7, lanes);
+      assertEquals(succeeded(both.getFirst()) ? 3 : 7, lanes);
     }
   }
 
@@ -286,7 +286,7 @@ final class RabbitSendingIT {
 
   @Test
   void wrongCredentialsAreRefusedWithoutShowingThem() {
-    String host = env.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).getFirst();
     TransportException refused = unopened("rabbitmq://guest:hunter2@" + host);
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     assertFalse(errorText(refused).contains("hunter2"), refused.getMessage());
@@ -296,7 +296,7 @@ final class RabbitSendingIT {
 
   @Test
   void aLineBreakAfterAPasswordIsNamed() {
-    String address = "rabbitmq://guest:guest\n@" + env.config().address().hosts(5672).get(0);
+    String address = "rabbitmq://guest:guest\n@" + env.config().address().hosts(5672).getFirst();
     String refusal =
         assertThrows(TransportException.class, () -> Patience.connect(address)).toString();
     assertTrue(refusal.contains("line break at the end of the password"), refusal);
@@ -304,7 +304,7 @@ final class RabbitSendingIT {
 
   @Test
   void aDeadHostIsPassedOver() {
-    String host = env.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).getFirst();
     TransportConfig config = Patience.config("rabbitmq://127.0.0.1:1," + host);
     env.ensure(1);
     RabbitEnvironment.result(env.open(config).send(env.message(0, "a")));

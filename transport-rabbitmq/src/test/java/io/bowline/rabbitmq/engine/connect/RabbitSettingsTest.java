@@ -109,8 +109,8 @@ final class RabbitSettingsTest {
   @Test
   void anIpv6HostKeepsItsPort() {
     RabbitSettings settings = settings("rabbitmq://[::1]:7");
-    assertEquals("[::1]", settings.hosts().get(0).getHost());
-    assertEquals(7, settings.hosts().get(0).getPort());
+    assertEquals("[::1]", settings.hosts().getFirst().getHost());
+    assertEquals(7, settings.hosts().getFirst().getPort());
   }
 
   @Test

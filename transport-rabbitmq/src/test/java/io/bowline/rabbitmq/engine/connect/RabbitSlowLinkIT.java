@@ -26,7 +26,7 @@ final class RabbitSlowLinkIT {
   private static final Duration SLOW = Duration.ofMillis(250);
 
   private final RabbitEnvironment env = new RabbitEnvironment();
-  private final Address broker = RabbitSettings.of(env.config()).hosts().get(0);
+  private final Address broker = RabbitSettings.of(env.config()).hosts().getFirst();
   private final FaultProxy link = FaultProxy.to(broker.getHost(), broker.getPort());
 
   @AfterEach

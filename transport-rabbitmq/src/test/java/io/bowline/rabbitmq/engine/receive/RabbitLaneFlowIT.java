@@ -99,7 +99,7 @@ final class RabbitLaneFlowIT {
     env.ensure(1);
     send(0, 17, 10);
     try (Subscription member = subscribe(env.transport())) {
-      Delivery first = take(member, 1, lane -> 1).get(0);
+      Delivery first = take(member, 1, lane -> 1).getFirst();
       Patience.until("the first prefetch is used up", () -> ready(0) == 1, () -> ready(0));
       assertTrue(member.accept(first));
       Patience.until(
@@ -113,7 +113,7 @@ final class RabbitLaneFlowIT {
     env.ensure(2);
     send(0, 3, 4 << 20);
     try (Subscription member = subscribe(env.transport())) {
-      assertTrue(take(member, 1, lane -> 1).get(0).size() > 4 << 20);
+      assertTrue(take(member, 1, lane -> 1).getFirst().size() > 4 << 20);
       send(1, 300, 10);
       for (int held = 0; held < 300; held++) {
         assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(1));
@@ -143,7 +143,7 @@ final class RabbitLaneFlowIT {
       assertEquals(
           String.format(Locale.ROOT, "its prefetch of %,d messages is used up", held.size()),
           TransportCapabilityLookup.lanePausing(member).laneLimit(0).orElseThrow());
-      assertTrue(member.accept(held.get(held.size() - 1)));
+      assertTrue(member.accept(held.getLast()));
       assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
     }
   }
@@ -254,7 +254,7 @@ final class RabbitLaneFlowIT {
         own.confirmed(own.message(0, "stalled"));
         own.confirmed(own.message(1, "healthy"));
         try (Subscription member = own.subscribe(diary)) {
-          Delivery healthy = take(member, 1, lane -> lane).get(0);
+          Delivery healthy = take(member, 1, lane -> lane).getFirst();
           take(member, 1, lane -> 1);
           Patience.until(
               "the broker ends the stalled lane",

@@ -69,7 +69,7 @@ final class PendingConfirmsTest {
     pending.removeOverdue(each -> true);
     assertTrue(add(Messages.publication("same", 0)));
     pending.markReturned(address("same"), NO_ROUTE);
-    assertNull(pending.removeAnswered(2, false).get(0).returnReason());
+    assertNull(pending.removeAnswered(2, false).getFirst().returnReason());
   }
 
   @Test
@@ -87,9 +87,9 @@ final class PendingConfirmsTest {
     assertTrue(add(Messages.publication("same", 0)));
     assertTrue(add(Messages.publication("same", 0)));
     pending.markReturned(address("same"), NO_ROUTE);
-    assertEquals(NO_ROUTE, pending.removeAnswered(1, false).get(0).returnReason());
+    assertEquals(NO_ROUTE, pending.removeAnswered(1, false).getFirst().returnReason());
     pending.markReturned(address("same"), NO_ROUTE);
-    assertEquals(NO_ROUTE, pending.removeAnswered(2, false).get(0).returnReason());
+    assertEquals(NO_ROUTE, pending.removeAnswered(2, false).getFirst().returnReason());
   }
 
   @Test
@@ -97,7 +97,7 @@ final class PendingConfirmsTest {
     assertTrue(add(Messages.publication("same", 0)));
     pending.markReturned(new MessageDestination("orders", "4", "same"), NO_ROUTE);
     pending.markReturned(new MessageDestination("others", "3", "same"), NO_ROUTE);
-    assertNull(pending.removeAnswered(1, false).get(0).returnReason());
+    assertNull(pending.removeAnswered(1, false).getFirst().returnReason());
   }
 
   @Test

@@ -79,7 +79,7 @@ final class PublishLaneSchedulerTest implements PublishLane.TimeoutFailureFactor
     List<RabbitSend> second = new ArrayList<>();
     var _ = added(3, 0).outcome().whenComplete((receipt, e) -> second.add(added(3, PATIENCE)));
     check(PATIENCE, WriteProgressTracker.NO_SEQUENCE);
-    assertEquals(NOT_STORED, Messages.verdict(second.get(0).outcome()));
+    assertEquals(NOT_STORED, Messages.verdict(second.getFirst().outcome()));
     assertEquals(OptionalLong.empty(), queue.oldestAcceptedNanos(Messages.message("m", 3)));
     RabbitSend afterwards = added(3, PATIENCE);
     assertEquals(afterwards, nextLane().beginPublishing());

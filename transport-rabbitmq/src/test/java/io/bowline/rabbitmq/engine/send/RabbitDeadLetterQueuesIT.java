@@ -330,7 +330,7 @@ final class RabbitDeadLetterQueuesIT {
   private Bowline connect(Rights rights) {
     env.management().addUser(topic, "secret", rights);
     return Patience.connect(
-        "rabbitmq://%s:secret@%s".formatted(topic, env.config().address().hosts(5672).get(0)));
+        "rabbitmq://%s:secret@%s".formatted(topic, env.config().address().hosts(5672).getFirst()));
   }
 
   private void ensure(String... groups) {

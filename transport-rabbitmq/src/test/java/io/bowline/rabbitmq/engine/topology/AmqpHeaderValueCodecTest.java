@@ -55,7 +55,7 @@ final class AmqpHeaderValueCodecTest {
 
   @Test
   void bytesInsideAnArrayStayBytes() {
-    assertArrayEquals(BINARY, (byte[]) ((List<?>) restored(List.of(BINARY))).get(0));
+    assertArrayEquals(BINARY, (byte[]) ((List<?>) restored(List.of(BINARY))).getFirst());
   }
 
   @Test

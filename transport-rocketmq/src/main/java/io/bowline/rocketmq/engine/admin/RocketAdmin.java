@@ -339,7 +339,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     BrokerDescriptions shared = new BrokerDescriptions(admin);
     Supplier<BrokerAdmin> newBatch = () -> new RocketAdminBatch(this, admin, shared);
     List<TopicTask> remaining = tasks;
-    if (!tasks.isEmpty() && !tasks.get(0).changedTopics().isEmpty()) {
+    if (!tasks.isEmpty() && !tasks.getFirst().changedTopics().isEmpty()) {
       // The first change runs alone, so that a broker that hangs costs one timeout. Changes wait
       // for each other's locks, so concurrent ones would time out one after the other.
       ConcurrentTopicTasks.run(tasks.subList(0, 1), 1, newBatch);

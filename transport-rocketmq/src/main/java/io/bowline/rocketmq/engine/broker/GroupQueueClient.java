@@ -183,7 +183,7 @@ public record GroupQueueClient(
       long unreadable = answer.getCode() == ResponseCode.PULL_NOT_FOUND ? Math.max(0, left) : 0;
       return new MessagePage(messages, position, position + unreadable);
     }
-    long first = messages.get(0).getQueueOffset();
+    long first = messages.getFirst().getQueueOffset();
     return new MessagePage(messages, first, first + Math.max(left, messages.size()));
   }
 

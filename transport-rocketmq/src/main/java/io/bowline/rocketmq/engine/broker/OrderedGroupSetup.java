@@ -64,8 +64,8 @@ public final class OrderedGroupSetup {
       if (config == null && !inOrder && !existing.isEmpty()) {
         // The unordered settings are copied: if the group were ordered on this broker, the next
         // member would change it on the others too.
-        admin.createAndUpdateSubscriptionGroupConfig(each.getKey(), existing.get(0));
-        differing.put(each.getKey(), existing.get(0));
+        admin.createAndUpdateSubscriptionGroupConfig(each.getKey(), existing.getFirst());
+        differing.put(each.getKey(), existing.getFirst());
       } else if (config == null) {
         createOrderedGroup(each.getKey(), inOrder);
       } else if (inOrder && !config.isConsumeMessageOrderly()) {

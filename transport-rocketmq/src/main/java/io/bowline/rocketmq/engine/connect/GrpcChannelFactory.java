@@ -68,7 +68,7 @@ final class GrpcChannelFactory {
   private Optional<String> configuredHostName() {
     Endpoints configured = new Endpoints(settings.endpoints());
     return settings.verifiesCertificates() && configured.toSocketAddresses() == null
-        ? Optional.of(configured.getAddresses().get(0).getHost())
+        ? Optional.of(configured.getAddresses().getFirst().getHost())
         : Optional.empty();
   }
 

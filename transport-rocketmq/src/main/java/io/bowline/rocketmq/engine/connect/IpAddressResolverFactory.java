@@ -29,7 +29,7 @@ final class IpAddressResolverFactory extends NameResolver.Factory {
     return new NameResolver() {
       @Override
       public String getServiceAuthority() {
-        return formatAuthority(addresses.get(0).getHostString(), addresses.get(0));
+        return formatAuthority(addresses.getFirst().getHostString(), addresses.getFirst());
       }
 
       @Override

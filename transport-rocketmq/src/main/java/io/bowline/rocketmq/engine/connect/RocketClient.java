@@ -239,7 +239,7 @@ public final class RocketClient {
     return rpcClient
         .inNamespace(namespace)
         .call(configuredProxyAddress, ProxyRpcMethod.QUERY_ROUTE, request, settings.lookupTimeout())
-        .thenApply(answers -> ProxyTopicRoute.of(answers.get(0).getMessageQueuesList()));
+        .thenApply(answers -> ProxyTopicRoute.of(answers.getFirst().getMessageQueuesList()));
   }
 
   /** Whether a topic exists. Throws as {@link #awaitRequest}. */

@@ -163,7 +163,7 @@ public final class ProxyConsumer {
             .setReceiptHandle(GrpcMessageConverter.receiptHandle(view)));
     var answered =
         registerAndCall(
-            GrpcMessageConverter.deliveringProxy(views.get(0)),
+            GrpcMessageConverter.deliveringProxy(views.getFirst()),
             ProxyRpcMethod.ACKNOWLEDGE,
             request.build(),
             REQUEST_TIMEOUT);
@@ -172,7 +172,7 @@ public final class ProxyConsumer {
     }
     CompletableFuture<Set<String>> confirmed =
         answered
-            .thenApply(answers -> acknowledgedReceiptHandles(answers.get(0)))
+            .thenApply(answers -> acknowledgedReceiptHandles(answers.getFirst()))
             .exceptionallyCompose(failure ->
                 RocketErrorClassifier.isAnswerFromProxy(failure)
                     ? CompletableFuture.completedFuture(Set.of())
@@ -193,7 +193,7 @@ public final class ProxyConsumer {
       Set<String> acknowledgedHandles, MessageView view) {
     return acknowledgedHandles.contains(GrpcMessageConverter.receiptHandle(view))
         ? CompletableFuture.completedFuture(null)
-        : acknowledge(List.of(view)).get(0);
+        : acknowledge(List.of(view)).getFirst();
   }
 
   /** Lets the lease of a message end after this time, and gives it its new handle. */
@@ -213,7 +213,7 @@ public final class ProxyConsumer {
             REQUEST_TIMEOUT)
         .thenAccept(answers ->
             GrpcMessageConverter.replaceReceiptHandle(
-                view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
+                view, MessagePosition.correctRenewedHandle(answers.getFirst().getReceiptHandle())));
   }
 
   /**

@@ -92,7 +92,7 @@ final class RetryTopicReader {
     if (position == page.endOffset()) {
       return false;
     }
-    if (page.messages().isEmpty() || topics.isFromThisTopic(page.messages().get(0))) {
+    if (page.messages().isEmpty() || topics.isFromThisTopic(page.messages().getFirst())) {
       return lockAndDrain(queue);
     }
     StalledQueuePosition standstill = trackStalledPosition(queue, position);
@@ -101,7 +101,7 @@ final class RetryTopicReader {
     }
     if (!standstill.reported && standstill.searchedUpToOffset < page.endOffset()) {
       if (mayHaveThisTopicAfter(queue, position)) {
-        reportStrandedRetries(queue, page.messages().get(0), page.endOffset());
+        reportStrandedRetries(queue, page.messages().getFirst(), page.endOffset());
         standstill.reported = true;
       }
       standstill.searchedUpToOffset = page.endOffset();

@@ -38,7 +38,7 @@ public record RocketReceiveLimits(
         MAX_LEASE_RENEWALS_PER_SECOND
             * MessageLeaseTracker.renewalInterval(invisibleTime).toMillis()
             / 1_000;
-    int maxLeases = (int) Math.max(LOWEST_LEASE_LIMIT, Math.min(HIGHEST_LEASE_LIMIT, renewable));
+    int maxLeases = Math.clamp(renewable, LOWEST_LEASE_LIMIT, HIGHEST_LEASE_LIMIT);
     return new RocketReceiveLimits(
         maxUnsettled,
         2 * maxOpenReceives * RocketSettings.MAX_MESSAGES_PER_RECEIVE,

@@ -380,7 +380,7 @@ final class UnsettledMessageTracker {
                     || abandonedLanes.contains(each.delivery.lane()));
     return batchesByQueue.values().stream()
         .map(batch -> List.copyOf(batch.heldByOffset.values()))
-        .filter(batch -> !batch.isEmpty() && batch.get(0).state != MessageState.ACCEPTED)
+        .filter(batch -> !batch.isEmpty() && batch.getFirst().state != MessageState.ACCEPTED)
         .filter(batch -> batch.stream().allMatch(isIdle))
         .toList();
   }

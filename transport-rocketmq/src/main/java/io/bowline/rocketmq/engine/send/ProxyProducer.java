@@ -86,7 +86,7 @@ public final class ProxyProducer {
                 }
                 connection.onSendEnded(failure);
                 if (failure == null) {
-                  onConfirmed.accept(answers.get(0).getEntries(0).getMessageId());
+                  onConfirmed.accept(answers.getFirst().getEntries(0).getMessageId());
                   return;
                 }
                 if (!(RocketErrorClassifier.unwrap(failure) instanceof TransportException)) {

@@ -116,7 +116,7 @@ final class RocketSecurityIT {
       try (Subscription reader =
           transport.subscribe(new SubscriptionSpec(topic, "g", 10), Reading.ANY_LANE)) {
         List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
-        assertEquals("hello", Reading.text(got.get(0)));
+        assertEquals("hello", Reading.text(got.getFirst()));
       }
     }
   }
@@ -401,7 +401,7 @@ final class RocketSecurityIT {
       TopicAudit audit = writer.admin().audit(topic);
       assertEquals(Durability.UNVERIFIED, audit.durability());
       assertEquals(audit.findings(), audit.findings(Status.UNVERIFIABLE));
-      assertSays(audit.findings().get(0).toString(), "refuses to report", "grant this user");
+      assertSays(audit.findings().getFirst().toString(), "refuses to report", "grant this user");
     }
   }
 
@@ -426,7 +426,7 @@ final class RocketSecurityIT {
       try (Subscription reader =
           service.subscribe(new SubscriptionSpec(topic, "g", 10), Reading.ANY_LANE)) {
         List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
-        assertEquals("hello", Reading.text(got.get(0)));
+        assertEquals("hello", Reading.text(got.getFirst()));
       }
     }
   }
@@ -460,7 +460,7 @@ final class RocketSecurityIT {
       sender.send(message(topic, "hello")).join();
       Patience.until("it is counted", () -> searcher.admin().backlog(topic, "g").messages() == 1);
       try (BacklogCursor cursor = searcher.admin().browse(topic, "g").orElseThrow()) {
-        assertEquals("hello", Reading.text(cursor.next(Duration.ZERO).get(0)));
+        assertEquals("hello", Reading.text(cursor.next(Duration.ZERO).getFirst()));
       }
     }
     try (Transport lister = openWith(List.of("List"), "Topic:*")) {
@@ -493,7 +493,7 @@ final class RocketSecurityIT {
     allow(
         user,
         List.of("All"),
-        "Topic:" + RocketNames.toBrokerTopic(topics.get(0)),
+        "Topic:" + RocketNames.toBrokerTopic(topics.getFirst()),
         "Topic:" + RocketNames.toBrokerTopic(topics.get(2)),
         "Cluster:*",
         ALL_GROUPS);

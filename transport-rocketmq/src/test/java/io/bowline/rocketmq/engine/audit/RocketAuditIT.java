@@ -72,7 +72,7 @@ final class RocketAuditIT {
   }
 
   private TopicAudit audit() {
-    return bowline.audit(topic).topics().get(0);
+    return bowline.audit(topic).topics().getFirst();
   }
 
   private static Status status(TopicAudit audit, String check) {
@@ -118,7 +118,7 @@ final class RocketAuditIT {
     String spread = name();
     bowline.admin().ensure(TopicSpec.of(spread).lanes(2));
     operator.tools.createAndUpdateKvConfig("BOWLINE_QUEUES", spread, "broker-b:8");
-    TopicAudit audit = bowline.audit(spread).topics().get(0);
+    TopicAudit audit = bowline.audit(spread).topics().getFirst();
     assertEquals("absent, and not audited: broker-b", audit.finding("masters").read());
   }
 
@@ -128,7 +128,7 @@ final class RocketAuditIT {
     TopicConfig config = new TopicConfig(loose);
     config.setAttributes(Map.of("+message.type", "NORMAL"));
     operator.tools.createAndUpdateTopicConfig(operator.master, config);
-    TopicAudit audit = bowline.audit(loose).topics().get(0);
+    TopicAudit audit = bowline.audit(loose).topics().getFirst();
     assertEquals(Status.FAIL, status(audit, "message-type"));
   }
 
@@ -138,11 +138,11 @@ final class RocketAuditIT {
     loose.setGroupName(name());
     operator.tools.createAndUpdateSubscriptionGroupConfig(operator.master, loose);
     TopicSpec spec = TopicSpec.of(topic).lanes(2).groups(loose.getGroupName());
-    Part part = bowline.admin().ensure(spec).parts(Part.State.DIFFERENT).get(0);
+    Part part = bowline.admin().ensure(spec).parts(Part.State.DIFFERENT).getFirst();
     assertEquals("group %s at %s".formatted(loose.getGroupName(), operator.master), part.what());
     assertEquals("consumeMessageOrderly false, retryMaxTimes 16", part.found());
     Audited use = Audited.topic(topic).groups(loose.getGroupName());
-    TopicAudit audit = bowline.audit(List.of(use)).topics().get(0);
+    TopicAudit audit = bowline.audit(List.of(use)).topics().getFirst();
     assertEquals(Status.FAIL, status(audit, "group-settings"));
     assertFalse(
         operator
@@ -156,13 +156,13 @@ final class RocketAuditIT {
     String mine = name();
     bowline.admin().ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(mine + "-dead"));
     Audited use = Audited.topic(mine).groups("mine").deadLetters(mine + "-dead");
-    TopicAudit audit = bowline.audit(List.of(use)).topics().get(0);
+    TopicAudit audit = bowline.audit(List.of(use)).topics().getFirst();
     for (String check :
         List.of(
             "group", "group-settings", "backlog-age", "dead-letters", "dead-letter-retention")) {
       assertEquals(Status.PASS, status(audit, check), audit::toString);
     }
-    TopicAudit other = bowline.audit(List.of(use.groups("nobodys"))).topics().get(0);
+    TopicAudit other = bowline.audit(List.of(use.groups("nobodys"))).topics().getFirst();
     assertEquals(Status.FAIL, status(other, "group"));
   }
 
@@ -178,11 +178,11 @@ final class RocketAuditIT {
   @Test
   void withoutANameServerNothingIsVerified() {
     try (Bowline alone = Patience.connect(server.address().replaceAll("[?].*", ""))) {
-      TopicAudit audit = alone.audit(topic).topics().get(0);
+      TopicAudit audit = alone.audit(topic).topics().getFirst();
       assertEquals(audit.findings().size(), audit.findings(Status.UNVERIFIABLE).size());
       assertEquals(Durability.UNVERIFIED, audit.durability());
       assertFalse(audit.isFine());
-      assertTrue(audit.findings().get(0).remedy().contains("namesrv="));
+      assertTrue(audit.findings().getFirst().remedy().contains("namesrv="));
     }
   }
 
@@ -231,7 +231,7 @@ final class RocketAuditIT {
               .toList();
       assertTrue(requests < -countdown.get() * 0.7, requests + " and " + -countdown.get());
       assertEquals(statusesOf(alone), statusesOf(together));
-      assertEquals(Status.UNVERIFIABLE, status(together.get(0), "settings"));
+      assertEquals(Status.UNVERIFIABLE, status(together.getFirst(), "settings"));
       assertEquals(Status.PASS, status(together.get(2), "group-settings"));
     }
   }

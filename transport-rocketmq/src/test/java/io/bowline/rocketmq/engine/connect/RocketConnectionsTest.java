@@ -314,7 +314,7 @@ final class RocketConnectionsTest {
 
   @Test
   void anAnnouncedAddressThatIsClosedIsNamedWithItsSettings() {
-    int closed = FreePorts.take(1).get(0);
+    int closed = FreePorts.take(1).getFirst();
     fake.routesTo("127.0.0.1", closed);
     try (Transport transport = open(config)) {
       Outgoing message = new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]);

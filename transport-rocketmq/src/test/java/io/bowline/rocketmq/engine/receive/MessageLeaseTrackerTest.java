@@ -27,7 +27,7 @@ final class MessageLeaseTrackerTest {
     List<String> first = leases.beginDueRenewals(at(11));
     assertEquals(MessageLeaseTracker.MAX_RENEWALS_IN_FLIGHT, first.size());
     assertEquals(List.of(), leases.beginDueRenewals(at(12)));
-    leases.onRenewed(first.get(0), at(11));
+    leases.onRenewed(first.getFirst(), at(11));
     assertEquals(List.of("young"), leases.beginDueRenewals(at(13)));
   }
 

@@ -90,7 +90,7 @@ final class UnsettledMessageTrackerTest {
   @Test
   void theHandleNamesThePosition() {
     MessagePosition.ReceiptHandleInfo popped =
-        MessagePosition.fromReceiptHandle(Views.popped(ids.get(0), 17, 99));
+        MessagePosition.fromReceiptHandle(Views.popped(ids.getFirst(), 17, 99));
     assertEquals("broker-a/3", popped.position().queue());
     assertEquals(17, popped.position().offset());
     assertEquals("99", popped.popTime());
@@ -250,11 +250,11 @@ final class UnsettledMessageTrackerTest {
   @Test
   void attemptsDoNotFallWhenTheBrokerCountsLess() {
     handOut(1);
-    arrive(Views.popped(ids.get(0), 0, 6, 6));
+    arrive(Views.popped(ids.getFirst(), 0, 6, 6));
     assertEquals(6, at(0).attempt);
     heldMessages.onLeaseLost(at(0));
     heldMessages.remove(at(0));
-    assertEquals(ReceiveOutcome.NEW, arrive(Views.popped(ids.get(0), 0, 2, 2)));
+    assertEquals(ReceiveOutcome.NEW, arrive(Views.popped(ids.getFirst(), 0, 2, 2)));
     assertEquals(7, at(0).attempt);
   }
 

@@ -63,7 +63,7 @@ final class RocketSendPacerTest {
   @Test
   void laterStartsInALaneWithoutAnswersDoNotKeepItsOtherSendsWaiting() {
     List<SendTicket<String>> dead = ready(5, 0, 0);
-    SendTicket<String> healthy = ready(1, 1, 0).get(0);
+    SendTicket<String> healthy = ready(1, 1, 0).getFirst();
     assertEquals(List.of(dead.get(2)), pacing.endAndStartNext(healthy, true, at(5)));
     assertEquals(
         List.of(dead.get(3), dead.get(4), dead.get(0), dead.get(1)), pacing.findOverdue(at(30)));

@@ -68,7 +68,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       preventCommit(refusal);
       throw refusal;
     }
-    return append(List.of(event)).get(0);
+    return append(List.of(event)).getFirst();
   }
 
   @Override
@@ -79,7 +79,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             recordWrites(
-                outbox, new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));
+                outbox, new OutboxWrites(connection, messages.getFirst().id(ids.getFirst()), Map.of()));
           }
           return ids;
         });
@@ -162,7 +162,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
               database,
               connection -> {
                 changed.add(outboxes.findOutbox(connection));
-                return change.apply(changed.get(0), connection);
+                return change.apply(changed.getFirst(), connection);
               });
       changed.forEach(JdbcOutbox::wake);
       return result;

@@ -21,7 +21,7 @@ public interface OutboxWriter {
 
   /** Appends the message of an event that was published through Spring. */
   default String appendPublishedEvent(Message event) {
-    return append(List.of(event)).get(0);
+    return append(List.of(event)).getFirst();
   }
 
   List<String> schedule(List<Message> messages, Instant due);

@@ -56,9 +56,9 @@ public final class SharedInboxTransaction {
   public static void handleEach(List<Received> messages, Connection connection, Handler listener)
       throws Exception {
     SharedInboxTransaction transaction = new SharedInboxTransaction(messages.size() > 1);
-    TrackedTransaction.current().markAsShared(messages.get(0).topic());
+    TrackedTransaction.current().markAsShared(messages.getFirst().topic());
     if (messages.size() == 1) {
-      transaction.handleInMessageScope(messages.get(0), listener);
+      transaction.handleInMessageScope(messages.getFirst(), listener);
       return;
     }
     CommitBlocker commits = CommitBlocker.blockCommits(connection);

@@ -178,7 +178,7 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
   private List<Row> numberAndReturnMissing(Transaction transaction, List<Row> step)
       throws SQLException {
     if (step.size() == 1) {
-      Row row = step.get(0);
+      Row row = step.getFirst();
       List<Object> values =
           new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(counters.source(), row.key));
       values.addAll(

@@ -148,7 +148,7 @@ final class TransactionConflictTracker {
     if (isContended(nowNanos)) {
       return 2 * MAX_TRANSACTIONS_PER_CALL;
     }
-    return firstPostponedNanos.containsKey(messageDigest(messages.get(0)))
+    return firstPostponedNanos.containsKey(messageDigest(messages.getFirst()))
         ? 1
         : MAX_TRANSACTIONS_PER_CALL;
   }

@@ -55,7 +55,7 @@ public final class UnsettledMessageRows {
       if (page.size() < SqlInClause.MAX_IDS_PER_QUERY) {
         return verdicts;
       }
-      after = page.get(page.size() - 1).key;
+      after = page.getLast().key;
     }
   }
 

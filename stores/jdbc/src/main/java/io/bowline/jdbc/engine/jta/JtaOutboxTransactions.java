@@ -104,7 +104,7 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
               .run(connection, () -> outbox.append(connection, messages));
       if (!ids.isEmpty()) {
         registerCommitCheckOnce(
-            new AppendCommitCheck(transaction, outbox, messages.get(0), ids.get(0)));
+            new AppendCommitCheck(transaction, outbox, messages.getFirst(), ids.getFirst()));
       }
       return ids;
     } catch (SQLException | SystemException failure) {

@@ -145,7 +145,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
             transaction, page.stream().filter(this::isIdle).map(KeySequenceRow::rowKey).toList());
     return new PageResult(
         page.size() == ExpiredRowSweeper.DEFAULT_PAGE_SIZE
-            ? page.get(page.size() - 1).rowKey
+            ? page.getLast().rowKey
             : START_OF_TABLE,
         deleted);
   }

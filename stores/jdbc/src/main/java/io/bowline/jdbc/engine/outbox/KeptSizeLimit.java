@@ -103,7 +103,7 @@ public final class KeptSizeLimit implements PurgeScheduler.PurgeTask {
     notes.delete(stored.stream().filter(mark -> !marks.contains(mark)).toList());
     notes.write(
         marks.stream().filter(mark -> !stored.contains(mark) && !mark.equals(START)).toList());
-    return new Progress(excess > 0 ? marks.get(0).time() : -1, hasMore);
+    return new Progress(excess > 0 ? marks.getFirst().time() : -1, hasMore);
   }
 
   /** Counts a row in the last mark, or in a new one if that is far enough from the one before. */
@@ -111,7 +111,7 @@ public final class KeptSizeLimit implements PurgeScheduler.PurgeTask {
     Note end = last(marks);
     long before = marks.size() < 2 ? 0 : marks.get(marks.size() - 2).number();
     if (end.time() == row.sentAt || end.number() - before < bytesPerMark) {
-      marks.remove(marks.size() - 1);
+      marks.removeLast();
     }
     marks.add(new Note(end.number() + row.bytes, 0, row.sentAt));
   }
@@ -137,6 +137,6 @@ public final class KeptSizeLimit implements PurgeScheduler.PurgeTask {
   }
 
   private static <T> T last(List<T> list) {
-    return list.get(list.size() - 1);
+    return list.getLast();
   }
 }

@@ -225,7 +225,7 @@ public final class OutboxLaneReader {
     if (scanAhead) { // scans ahead for further rows of parked keys, without reading their messages
       String next =
           OutboxRows.withOutboxConditionAndLimit(transaction.dialect(), SELECT_PARKED_STATE_AFTER);
-      long last = ids.get(ids.size() - 1);
+      long last = ids.getLast();
       still.addAll(
           transaction.queryList(
               next,

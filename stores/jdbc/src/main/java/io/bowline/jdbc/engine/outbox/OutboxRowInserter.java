@@ -78,9 +78,9 @@ public final class OutboxRowInserter {
    *     the rows get their ids, so that for each key the order of ids is that of the commits
    */
   public void append(List<Message> messages, @Nullable KeyCounters counters) throws SQLException {
-    boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
+    boolean oneWithKey = messages.size() == 1 && messages.getFirst().key().isPresent();
     if (counters != null && oneWithKey && transaction.dialect().equals(Dialects.POSTGRESQL)) {
-      Message message = messages.get(0);
+      Message message = messages.getFirst();
       List<Object> values = counterValues(message, counters);
       values.addAll(valuesForLastNumber(message, counters));
       transaction.update(INCREMENT_COUNTER_AND_INSERT, values.toArray());
@@ -95,7 +95,7 @@ public final class OutboxRowInserter {
     for (List<Message> one :
         KeySequenceRows.partitionInLockOrder(
             counters.source(), messages, OutboxRowInserter::keyOf, 1)) {
-      Message message = one.get(0);
+      Message message = one.getFirst();
       List<Object> counter = counterValues(message, counters);
       List<Object> row = valuesForLastNumber(message, counters);
       if (dialect.equals(Dialects.POSTGRESQL)) {
@@ -103,7 +103,7 @@ public final class OutboxRowInserter {
         script.addInsert(INCREMENT_COUNTER_AND_INSERT, counter);
       } else {
         script.addInsert(dialect.incrementKeyCountersSql(1), counter);
-        row.add(counter.get(0));
+        row.add(counter.getFirst());
         script.addInsert(INSERT_WITH_LAST_NUMBER.textFor(dialect), row);
       }
     }
@@ -116,9 +116,9 @@ public final class OutboxRowInserter {
       append(messages, counters);
       return;
     }
-    List<Object> counter = counterValues(messages.get(0), counters);
-    List<Object> row = valuesForLastNumber(messages.get(0), counters);
-    row.add(counter.get(0));
+    List<Object> counter = counterValues(messages.getFirst(), counters);
+    List<Object> row = valuesForLastNumber(messages.getFirst(), counters);
+    row.add(counter.getFirst());
     transaction.update(
         transaction.withoutSnapshotCheck(dialect.incrementKeyCountersSql(1)), counter.toArray());
     transaction.update(
@@ -160,7 +160,7 @@ public final class OutboxRowInserter {
     // Unlike a batch, a single insert shares its round trip with the statements that wait to be
     // sent.
     if (messages.size() == 1) {
-      transaction.update(insert, values.apply(messages.get(0)).toArray());
+      transaction.update(insert, values.apply(messages.getFirst()).toArray());
       return;
     }
     for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
@@ -180,7 +180,7 @@ public final class OutboxRowInserter {
     Function<Message, List<?>> values =
         one -> columnValues(one, OutboxTables.DEFERRED_APPENDS_LANE, 0);
     if (messages.size() == 1 && !returning.isEmpty()) {
-      transaction.forEachRow(insert, consumer, values.apply(messages.get(0)).toArray());
+      transaction.forEachRow(insert, consumer, values.apply(messages.getFirst()).toArray());
       return;
     }
     int rowsPerBatch =

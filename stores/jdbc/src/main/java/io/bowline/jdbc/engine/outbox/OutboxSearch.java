@@ -98,7 +98,7 @@ public final class OutboxSearch {
         if (next.isEmpty()) {
           break;
         }
-        last = next.get(0);
+        last = next.getFirst();
         names.add(last);
       }
     }
@@ -193,7 +193,7 @@ public final class OutboxSearch {
     String order = scheduled ? "o.message_key" : "o.id";
     return after == null
         ? select(SMALL_MESSAGE, "1 = 1", order, List.of(maxRows))
-        : select(SMALL_MESSAGE, order + " > ?", order, List.of(after.primaryKey().get(0), maxRows));
+        : select(SMALL_MESSAGE, order + " > ?", order, List.of(after.primaryKey().getFirst(), maxRows));
   }
 
   private List<SearchedRow> select(

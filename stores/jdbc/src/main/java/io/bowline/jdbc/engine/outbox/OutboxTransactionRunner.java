@@ -240,7 +240,7 @@ public final class OutboxTransactionRunner {
             throw failure;
           }
         });
-    return result.get(0);
+    return result.getFirst();
   }
 
   /**

@@ -321,14 +321,14 @@ public final class ParkedKeyRows {
     int aside = OutboxTables.parkingLaneOf(still.lane);
     int most = UNPARK_BATCH_ROWS;
     List<Long> rows = findRowIdsOfKey(aside, keyDigest, most);
-    if (!rows.isEmpty() && rows.get(0) <= still.lastUnparkedRowId) {
+    if (!rows.isEmpty() && rows.getFirst() <= still.lastUnparkedRowId) {
       // A relay of version 0.1 moves returned rows aside again, so return all at once.
       most = Integer.MAX_VALUE;
       rows = findRowIdsOfKey(aside, keyDigest, most);
     }
     new OutboxRows(transaction, outboxName).moveToLane(rows, still.lane);
     if (rows.size() == most) {
-      long last = rows.get(rows.size() - 1);
+      long last = rows.getLast();
       transaction.update(SAVE_UNPARK_PROGRESS, Long.toString(last), outboxName, keyDigest);
       return new UnparkProgress(true, last, 0);
     }

@@ -137,7 +137,7 @@ public final class ParkedMessageRows {
     return numbered.isEmpty()
         || (source != null
             && KeySequenceRows.readLastNumber(
-                    transaction, source, readUntruncatedKey(numbered.get(0)))
+                    transaction, source, readUntruncatedKey(numbered.getFirst()))
                 > 0);
   }
 
@@ -173,9 +173,9 @@ public final class ParkedMessageRows {
   private void reassignDroppedNumber(int lane, ParkedRow droppedRow, @Nullable String source)
       throws SQLException {
     List<ParkedRow> next = readRows(AND_NEVER_SENT + " and id > ?", 1, droppedRow.id);
-    if (!next.isEmpty() && next.get(0).keyNumber <= droppedRow.keyNumber) {
+    if (!next.isEmpty() && next.getFirst().keyNumber <= droppedRow.keyNumber) {
       // The next row needs a new number.
-      transaction.update(SET_KEY_NUMBER, droppedRow.keyNumber, next.get(0).id);
+      transaction.update(SET_KEY_NUMBER, droppedRow.keyNumber, next.getFirst().id);
     } else {
       decrementKeyCounter(droppedRow, source);
       transaction.update(
@@ -216,7 +216,7 @@ public final class ParkedMessageRows {
               .formatted(outboxName));
     }
     List<ParkedRow> any = readRows(AND_NEVER_SENT, 1);
-    Message first = any.isEmpty() ? null : readMessage(any.get(0));
+    Message first = any.isEmpty() ? null : readMessage(any.getFirst());
     if (first == null || first.key().isEmpty()) {
       return 0;
     }
@@ -227,7 +227,7 @@ public final class ParkedMessageRows {
         readRows(AND_NEVER_SENT + " and id >= ?", ParkedKeyRows.UNPARK_BATCH_ROWS, fromRowId);
     Iterator<Long> numbers = assignMissingNumbers(part, source, key).iterator();
     transaction.executeBatch(SET_KEY_NUMBER, part, row -> List.of(numbers.next(), row.id));
-    return part.size() < ParkedKeyRows.UNPARK_BATCH_ROWS ? 0 : part.get(part.size() - 1).id;
+    return part.size() < ParkedKeyRows.UNPARK_BATCH_ROWS ? 0 : part.getLast().id;
   }
 
   /**
@@ -250,7 +250,7 @@ public final class ParkedMessageRows {
           lacking == 0
               ? List.of()
               : readRows(
-                  AND_LATER_WITH_HIGHER_NUMBER, lacking, some.get(some.size() - 1).id, highest);
+                  AND_LATER_WITH_HIGHER_NUMBER, lacking, some.getLast().id, highest);
       if (!some.isEmpty()) {
         transaction.executeBatch(SET_KEY_NUMBER, some, row -> List.of(0L, row.id));
       }

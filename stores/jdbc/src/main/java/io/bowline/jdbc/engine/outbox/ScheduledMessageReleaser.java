@@ -166,7 +166,7 @@ public final class ScheduledMessageReleaser {
           firstWithinRowAndByteLimits(
               due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), maxRows);
       if (some.isEmpty()) {
-        position = due.get(due.size() - 1).dueOrderPosition();
+        position = due.getLast().dueOrderPosition();
         continue;
       }
       MoveResult released =
@@ -177,7 +177,7 @@ public final class ScheduledMessageReleaser {
       }
       some.forEach(one -> passed.add(one.keyDigest()));
       busy.putAll(released.blockedRowsByKey());
-      position = some.get(some.size() - 1).dueOrderPosition();
+      position = some.getLast().dueOrderPosition();
     }
     return releaseKeysWithLockedCounters(busy, maxRows);
   }

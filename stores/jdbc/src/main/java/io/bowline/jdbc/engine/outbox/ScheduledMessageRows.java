@@ -91,8 +91,8 @@ public final class ScheduledMessageRows {
     if (ids.size() > 1) {
       transaction.executeBatch(insert, messages, message -> toColumnValues(message, dueAtMillis));
     } else if (!transaction.insertIfAbsent(
-        insert, toColumnValues(messages.get(0), dueAtMillis).toArray())) {
-      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(ids.get(0)));
+        insert, toColumnValues(messages.getFirst(), dueAtMillis).toArray())) {
+      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(ids.getFirst()));
     }
     return ids;
   }
@@ -108,7 +108,7 @@ public final class ScheduledMessageRows {
             row -> row.getString(1),
             ids.stream().map(this::rowKey).toList()));
     if (!used.isEmpty()) {
-      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(used.get(0)));
+      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(used.getFirst()));
     }
   }
 

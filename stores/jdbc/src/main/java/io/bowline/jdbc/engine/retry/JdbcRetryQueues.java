@@ -267,7 +267,7 @@ public final class JdbcRetryQueues implements RetryQueues {
       LockedRetryQueue queue = one.getKey();
       List<Long> done = one.getValue().done();
       if (queue.beginsWith(done)) {
-        inOrder.add(new HeadRange(queue, done.get(done.size() - 1)));
+        inOrder.add(new HeadRange(queue, done.getLast()));
       } else {
         RetryMessageRows.delete(transaction, queue, done);
       }

@@ -113,7 +113,7 @@ public final class RetryMessageRows {
   /** How many of these messages fit into one statement; at least the first. */
   private static int countRowsForOneInsert(List<NewMessage> messages) {
     int most = Math.min(MAX_ROWS_PER_INSERT, messages.size());
-    long bytes = messages.get(0).sizeBytes();
+    long bytes = messages.getFirst().sizeBytes();
     for (int rows = 1; rows < most; rows++) {
       bytes += messages.get(rows).sizeBytes();
       if (bytes > MAX_BYTES_PER_INSERT) {
@@ -251,7 +251,7 @@ public final class RetryMessageRows {
     for (int i = rows.size() - 2; i >= 0; i--) {
       moves.add(new RowRenumbering(rows.get(i), rows.get(i + 1)));
     }
-    moves.add(new RowRenumbering(unused, rows.get(0)));
+    moves.add(new RowRenumbering(unused, rows.getFirst()));
     transaction.executeBatch(
         UPDATE_ROW_NUMBER,
         moves,

@@ -109,7 +109,7 @@ public final class RetryMessageSearch {
     List<Object> values = new ArrayList<>();
     if (after != null) {
       values.addAll(after.primaryKey());
-      values.add(after.primaryKey().get(0));
+      values.add(after.primaryKey().getFirst());
       values.addAll(after.primaryKey());
     }
     values.add(maxRows);

@@ -164,7 +164,7 @@ final class RetryQueueHeads {
         if (time == null) { // the queue's next message was deleted manually
           RetryMessageRows.refreshFirstRow(transaction, range.queue);
         } else {
-          range.queue.firstStoredAtMillis = time.get(0);
+          range.queue.firstStoredAtMillis = time.getFirst();
         }
       }
     }

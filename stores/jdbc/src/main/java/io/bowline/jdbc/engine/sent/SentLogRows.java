@@ -79,12 +79,12 @@ public final class SentLogRows {
         PurgeableRows.groupByFirstKeyColumn(marks).entrySet()) {
       byte[] key = chain.getKey();
       long last =
-          (Long) chain.getValue().get(chain.getValue().size() - 1).primaryKeyValues().get(1);
+          (Long) chain.getValue().getLast().primaryKeyValues().get(1);
       // Nothing is recorded for this chain until the transaction ends.
       transaction.execute(LOCK_CHAIN, key);
       List<Long> next =
           transaction.queryWithLimit(SELECT_LATER_MARKS, row -> row.getLong(1), key, last, 1);
-      boolean needed = !next.isEmpty() && next.get(0) > cutoffMillis * 1_000;
+      boolean needed = !next.isEmpty() && next.getFirst() > cutoffMillis * 1_000;
       deleted += transaction.update(DELETE_MARKS_UP_TO, key, needed ? last - 1 : last);
       if (next.isEmpty()) {
         transaction.update(DELETE_CHAIN, key);

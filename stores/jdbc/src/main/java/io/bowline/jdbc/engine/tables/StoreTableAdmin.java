@@ -256,7 +256,7 @@ public final class StoreTableAdmin {
       if (page.size() < PAGE_SIZE) {
         return all;
       }
-      position = page.get(page.size() - 1).locator;
+      position = page.getLast().locator;
     }
   }
 

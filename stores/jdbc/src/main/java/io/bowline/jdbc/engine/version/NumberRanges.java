@@ -93,7 +93,7 @@ public record NumberRanges(List<Range> ranges) {
         Range lowest = all.remove(0);
         all.set(0, new Range(lowest.from(), all.get(0).to()));
       } else {
-        all.remove(all.size() - 1);
+        all.removeLast();
       }
     }
     return new NumberRanges(List.copyOf(all));

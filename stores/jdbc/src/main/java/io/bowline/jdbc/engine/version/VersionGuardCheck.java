@@ -95,9 +95,9 @@ public final class VersionGuardCheck implements MessageRecorder {
   @Override
   public List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
       throws SQLException {
-    verdict = decideAndRecord(transaction, messages.get(0));
+    verdict = decideAndRecord(transaction, messages.getFirst());
     if (verdict.callsHandler()
-        && !processedMessageRecords.recordAppliedIfNew(transaction, messages.get(0))) {
+        && !processedMessageRecords.recordAppliedIfNew(transaction, messages.getFirst())) {
       verdict = Verdict.DUPLICATE; // the message was applied under another number
     }
     return verdict.callsHandler() ? messages : List.of();
@@ -107,14 +107,14 @@ public final class VersionGuardCheck implements MessageRecorder {
   public Optional<NoRollbackEvidence> recordExistenceCheck(
       Transaction transaction, List<Received> messages) {
     return Optional.of(() ->
-        processedMessageRecords.readState(transaction, messages.get(0))
+        processedMessageRecords.readState(transaction, messages.getFirst())
             == VersionGuardMessageRows.MessageState.APPLIED);
   }
 
   @Override
   public boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
-    return processedMessageRecords.readmitApplied(transaction, messages.get(0), writer);
+    return processedMessageRecords.readmitApplied(transaction, messages.getFirst(), writer);
   }
 
   private Verdict decideAndRecord(Transaction transaction, Received message) throws SQLException {

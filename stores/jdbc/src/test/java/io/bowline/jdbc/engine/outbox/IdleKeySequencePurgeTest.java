@@ -41,7 +41,7 @@ final class IdleKeySequencePurgeTest {
   private long nextNumber(String key) {
     return JdbcKeySequences.in(database)
         .next("shop", List.of(new SequenceKey("orders", key)), Patience.limit())
-        .get(0);
+        .getFirst();
   }
 
   private void addIdleKey(String key) {

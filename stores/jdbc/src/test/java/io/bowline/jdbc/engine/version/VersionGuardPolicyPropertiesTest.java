@@ -95,7 +95,7 @@ final class VersionGuardPolicyPropertiesTest {
     }
 
     private void took(long number, Decision step) {
-      long before = applied.isEmpty() ? 0 : applied.get(applied.size() - 1);
+      long before = applied.isEmpty() ? 0 : applied.getLast();
       assertTrue(number > before, () -> number + " twice or late: " + reported());
       for (long n = before + 1; n < number; n++) {
         long hole = n;
@@ -178,7 +178,7 @@ final class VersionGuardPolicyPropertiesTest {
       assertTrue(model.now > now);
       TreeSet<Long> applied = new TreeSet<>(model.applied);
       assertEquals(applied.size(), model.applied.size(), model::reported);
-      KeyNumber highest = model.sent.get(model.sent.size() - 1);
+      KeyNumber highest = model.sent.getLast();
       assertTrue(applied.contains(highest.sequence()), model::reported);
       for (KeyNumber number : model.sent) {
         boolean late = model.state.skippedNumbers().contains(number.sequence());

@@ -69,7 +69,7 @@ public final class MongoFailureClassifier {
     }
     int code =
         cause instanceof MongoBulkWriteException bulk && !bulk.getWriteErrors().isEmpty()
-            ? bulk.getWriteErrors().get(0).getCode()
+            ? bulk.getWriteErrors().getFirst().getCode()
             : cause.getCode();
     return cause.getClass().getName() + (code > 0 ? ", error code " + code : "");
   }

@@ -260,7 +260,7 @@ public final class MongoOutboxLaneReader {
     if (pipelines.isEmpty()) {
       return Map.of();
     }
-    List<Bson> union = new ArrayList<>(pipelines.get(0));
+    List<Bson> union = new ArrayList<>(pipelines.getFirst());
     for (List<Bson> other : pipelines.subList(1, pipelines.size())) {
       union.add(Aggregates.unionWith(MongoStoreCollection.OUTBOX.collectionName(), other));
     }
@@ -298,7 +298,7 @@ public final class MongoOutboxLaneReader {
     rows.find(
             session,
             and(
-                laneFilter(selectedRows.get(0).lane()),
+                laneFilter(selectedRows.getFirst().lane()),
                 in("id", OutboxRowDocument.toTimestamps(large))))
         .map(OutboxRowDocument::of)
         .forEach(row -> whole.put(row.id(), row));

@@ -185,7 +185,7 @@ public final class ParkedMessageDocuments {
     if (ids.isEmpty()) {
       return false;
     }
-    Document refused = readRow(session, ids.get(0));
+    Document refused = readRow(session, ids.getFirst());
     Bson itself = eq(refused.get("_id"));
     if (replacement != null) {
       rows.updateOne(

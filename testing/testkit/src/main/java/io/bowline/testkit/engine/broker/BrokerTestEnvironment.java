@@ -65,7 +65,7 @@ public final class BrokerTestEnvironment implements AutoCloseable {
 
   public record TopicAndGroups(String topic, List<String> groups) {
     public String group() {
-      return groups.get(0);
+      return groups.getFirst();
     }
 
     public SubscriptionSpec subscriptionSpec() {
@@ -353,7 +353,7 @@ public final class BrokerTestEnvironment implements AutoCloseable {
         "a delivery",
         () -> one.addAll(subscription.poll(1, Duration.ofMillis(100))),
         () -> "nothing");
-    return one.get(0);
+    return one.getFirst();
   }
 
   /** Polls one delivery on this thread and accepts it. */

@@ -155,9 +155,9 @@ public final class LibraryMigrationScenario {
       int before = oldConsumerCalls.get();
       awaitUnlessTrafficFails(
           "the old consumer continues", () -> oldConsumerCalls.get() >= before + MESSAGES_PER_STEP);
-      runningClients.remove(0).close();
+      runningClients.removeFirst().close();
     } else {
-      runningClients.remove(0).close();
+      runningClients.removeFirst().close();
       awaitMoreSent();
       startNewConsumer();
     }

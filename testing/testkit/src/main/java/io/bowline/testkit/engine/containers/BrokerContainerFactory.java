@@ -93,7 +93,7 @@ public final class BrokerContainerFactory {
   }
 
   public static DockerContainerServer kafka(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withEnv("KAFKA_NODE_ID", "1")

@@ -24,7 +24,7 @@ public final class DatabaseContainerFactory {
    * a port, which also reports that it is ready.
    */
   public static DockerContainerServer postgres(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withEnv("POSTGRES_HOST_AUTH_METHOD", "trust")
@@ -37,7 +37,7 @@ public final class DatabaseContainerFactory {
   }
 
   public static DockerContainerServer mariaDb(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withEnv("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "1")
@@ -51,7 +51,7 @@ public final class DatabaseContainerFactory {
   }
 
   public static DockerContainerServer redis(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withCommand(
@@ -66,7 +66,7 @@ public final class DatabaseContainerFactory {
    * so clients must not follow that name.
    */
   public static DockerContainerServer mongoDb(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withCommand("mongod", "--replSet", "bowline", "--bind_ip_all");
@@ -84,7 +84,7 @@ public final class DatabaseContainerFactory {
   }
 
   public static DockerContainerServer zooKeeper(String image, String host) {
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take(1).getFirst();
     GenericContainer<?> container =
         FixedPortContainers.newContainer(image)
             .withEnv("ZOO_TICK_TIME", "500")

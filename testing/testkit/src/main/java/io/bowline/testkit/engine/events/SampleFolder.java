@@ -71,7 +71,7 @@ public final class SampleFolder {
           "no sample has this topic and type name any more. Add its sample, or list the name in the"
               + " formerTypes of a renamed event. If no such message is left, delete the file");
     }
-    EventSample reader = readers.get(0);
+    EventSample reader = readers.getFirst();
     List<JsonValues.Value> lost;
     try {
       Object event = reader.read(body);

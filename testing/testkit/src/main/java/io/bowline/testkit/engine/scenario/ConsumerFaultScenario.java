@@ -108,7 +108,7 @@ public final class ConsumerFaultScenario {
     }
     TopicAndGroups next =
         new TopicAndGroups(
-            BrokerTestEnvironment.uniqueTopicName(), List.of(consumedTopics.get(0).group()));
+            BrokerTestEnvironment.uniqueTopicName(), List.of(consumedTopics.getFirst().group()));
     producerTransport.admin().ensure(new TopicSpec(next.topic(), lanes, next.groups()));
     // A producer also looks up the lanes before its first send.
     producerTransport.lanes(next.topic());

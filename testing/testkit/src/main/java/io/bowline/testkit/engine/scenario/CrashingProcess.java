@@ -46,7 +46,7 @@ public final class CrashingProcess {
   public static void main(String[] arguments) throws IOException {
     ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
     ServiceProcessSettings settings = ServiceProcessSettings.read(parent.input());
-    TopicAndGroups place = settings.consumedTopics().get(0);
+    TopicAndGroups place = settings.consumedTopics().getFirst();
     try (EffectJournalWriter effects =
             new EffectJournalWriter(settings.journal(), settings.name());
         FileAttemptStore attempts = new FileAttemptStore(attemptsFile(settings.journal()));

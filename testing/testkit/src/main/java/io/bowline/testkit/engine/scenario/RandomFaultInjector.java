@@ -53,7 +53,7 @@ public final class RandomFaultInjector {
         bag.addAll(all);
         Collections.shuffle(bag, random);
       }
-      Fault next = bag.remove(0);
+      Fault next = bag.removeFirst();
       countsByEvent.merge(next.name, 1, Integer::sum);
       next.action.run();
       scenario.countFaultOrRebalance();

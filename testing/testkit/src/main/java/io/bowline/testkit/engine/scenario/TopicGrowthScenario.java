@@ -107,7 +107,7 @@ public final class TopicGrowthScenario {
     List<CompletableFuture<Receipt>> sent =
         nextMessageOfEachKey().stream().map(producer::send).toList();
     sent.forEach(env::awaitReceipt);
-    return sent.get(0).join().lane();
+    return sent.getFirst().join().lane();
   }
 
   /**

@@ -89,7 +89,7 @@ class HandlerEffectTrackerTest {
     List<String> all = new ArrayList<>(effects.violations());
     all.addAll(ledger.findings());
     assertEquals(1, all.size(), all::toString);
-    assertTrue(all.get(0).startsWith(start), all::toString);
+    assertTrue(all.getFirst().startsWith(start), all::toString);
   }
 
   @Test
@@ -116,7 +116,7 @@ class HandlerEffectTrackerTest {
   @Test
   void aBegunMessageIsInProgressUntilItIsDone() throws IOException {
     try (EffectJournalWriter one = member("m1")) {
-      one.recordStarted(messages.get(0));
+      one.recordStarted(messages.getFirst());
       one.recordStarted(messages.get(2));
       one.recordFinished(messages.get(2));
     }

@@ -250,13 +250,13 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     long after = sweptUpToMillis;
     for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {
       ExpiredPage page = readPage(transaction, after, expiry, expired.filter);
-      if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.get(0))) {
+      if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.getFirst())) {
         SweepProgress done = deletePage(transaction, page, expiry);
         return tried == 0 ? done : new SweepProgress(passed, done.step);
       }
       passed =
           tried == 0
-              ? Math.max(sweptUpToMillis, page.rowsToDelete.get(0).timeMillis() - 1)
+              ? Math.max(sweptUpToMillis, page.rowsToDelete.getFirst().timeMillis() - 1)
               : passed;
       after = page.lastRowTimeMillis;
     }
@@ -318,12 +318,12 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     if (read.isEmpty()) {
       return new ExpiredPage(read, 0, afterMillis, false, false);
     }
-    long last = read.get(read.size() - 1).timeMillis();
+    long last = read.getLast().timeMillis();
     boolean more = read.size() == pageSize;
-    boolean split = more && read.get(0).timeMillis() == last;
+    boolean split = more && read.getFirst().timeMillis() == last;
     List<ExpiredRow> page =
         more && !split ? read.stream().filter(row -> row.timeMillis() < last).toList() : read;
-    long end = page.get(page.size() - 1).timeMillis();
+    long end = page.getLast().timeMillis();
     List<ExpiredRow> own = page.stream().filter(rowFilter).toList();
     return new ExpiredPage(own, page.size() - own.size(), end, more, split);
   }

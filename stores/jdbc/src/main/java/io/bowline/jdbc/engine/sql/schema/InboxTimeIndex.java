@@ -60,7 +60,7 @@ public final class InboxTimeIndex {
     if (!transaction.dialect().equals(Dialects.POSTGRESQL)) {
       return SqlInClause.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
     }
-    String id = rows.get(0).messageId;
+    String id = rows.getFirst().messageId;
     if (rows.stream().allMatch(row -> row.messageId.equals(id))) {
       // The server reuses this query's plan.
       String ofId =

@@ -377,7 +377,7 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
   private <T> int[] runBatch(
       PreparedStatement statement, List<T> items, Function<T, List<?>> values) throws SQLException {
     if (items.size() == 1) { // saves a round trip, as in update()
-      bindParameters(statement, values.apply(items.get(0)).toArray());
+      bindParameters(statement, values.apply(items.getFirst()).toArray());
       return new int[] {statement.executeUpdate()};
     }
     for (T item : items) {
@@ -617,7 +617,7 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
           SetupStatement.select(dialect.serverNameSql().orElseThrow() + " as bowline_server"));
       queryToSendWithNext =
           new DeferredQuery(
-              statementsToSendWithNext.get(statementsToSendWithNext.size() - 1),
+              statementsToSendWithNext.getLast(),
               row -> recordServerName(row.getString("bowline_server")));
     }
   }

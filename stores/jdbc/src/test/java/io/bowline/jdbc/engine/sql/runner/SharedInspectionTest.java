@@ -88,7 +88,7 @@ final class SharedInspectionTest {
       unused.add(new JdbcTransactionRunner(routing, TABLE));
     });
     execute("drop table needed");
-    assertRefused("Table needed", () -> use(unused.get(0)));
+    assertRefused("Table needed", () -> use(unused.getFirst()));
   }
 
   @Test

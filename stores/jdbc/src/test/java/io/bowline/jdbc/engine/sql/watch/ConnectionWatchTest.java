@@ -168,7 +168,7 @@ final class ConnectionWatchTest {
       } else {
         assertTrue(calls.contains(call), call + " is passed on");
         assertTrue(
-            calls.get(0).equals(WRITE)
+            calls.getFirst().equals(WRITE)
                 || (method.getName() + "/" + arguments.length).matches(mayPrecede),
             call + " follows the write");
       }
