@@ -132,7 +132,7 @@ final class TopicGrowthRunner {
 
   private void waitForProducersToMove(
       Growth growth, Duration settleTime, BiConsumer<Growth, Duration> progress) {
-    Clock clock = Machine.REAL.clock();
+    Clock clock = Machine.REAL.newClock();
     Instant start = clock.instant();
     try {
       Duration left = settleTime;

@@ -56,7 +56,7 @@ final class SteppedMachine implements Machine {
   }
 
   @Override
-  public SteadyClock clock() {
+  public SteadyClock newClock() {
     return new SteadyClock(Instant.EPOCH, this::nanos);
   }
 

@@ -59,7 +59,7 @@ public final class ManualMachine implements Machine {
   }
 
   @Override
-  public SteadyClock clock() {
+  public SteadyClock newClock() {
     return new SteadyClock(START, nanos::get);
   }
 

@@ -157,7 +157,7 @@ public final class ConsumerAssembler {
                             settings.group(), settings.invocation().interceptors(), observations))))
             .withChecks(compatibility::checksForCall);
     requireNoBatchesWithDedupe(handler);
-    SteadyClock clock = broker.machine().clock();
+    SteadyClock clock = broker.machine().newClock();
     RetryStoreAssembler retryStoreAssembler = createRetryStoreAssembler(clock);
     HandlerThreadPool threads = createHandlerThreads(handler);
     cleanupActions.push(threads::stop);
@@ -409,7 +409,7 @@ public final class ConsumerAssembler {
         new Bulkheads(
             routing.bulkheadOf(),
             limits::concurrency,
-            broker.machine().clock()::nanos,
+            broker.machine().newClock()::nanos,
             retryCoordinator == null ? null : retryCoordinator.asBulkheadOverflow());
     threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
     busyResourceCount = bulkheads::busyResourceCount;

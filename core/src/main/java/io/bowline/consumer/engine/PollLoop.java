@@ -73,7 +73,7 @@ final class PollLoop {
       GapReportingComponents consumerGaps) {
     this.settings = settings;
     this.components = components;
-    this.clock = components.machine().clock();
+    this.clock = components.machine().newClock();
     // A limit that the user has set counts only the content of messages.
     int overheadBytes =
         settings.arrival().maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;

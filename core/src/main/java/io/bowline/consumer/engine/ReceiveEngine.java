@@ -122,13 +122,13 @@ public final class ReceiveEngine
     this.transport = transport;
     this.settings = settings;
     this.parts = parts;
-    this.clock = parts.machine().clock();
+    this.clock = parts.machine().newClock();
     this.storedRetries = storedRetries;
     this.gaps =
         new GapReportingComponents(
             settings.arrival().gaps(),
             parts.hasInbox(),
-            parts.machine().clock(),
+            parts.machine().newClock(),
             parts.threads(),
             parts.meters().gapMeters(),
             new RepairCommandLog(settings, parts.threads()::execute)::logIfDue);
@@ -234,7 +234,7 @@ public final class ReceiveEngine
           transport,
           settings.subscription(),
           settings.arrival().gaps().store(),
-          parts.machine().clock().instant());
+          parts.machine().newClock().instant());
     }
   }
 

@@ -95,7 +95,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     this.acknowledger = acknowledger;
     this.heldMessages = subscriptionState.heldMessages();
     this.storeOutageDetector = storeOutageDetector;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
   }
 
   /**

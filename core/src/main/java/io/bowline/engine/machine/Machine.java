@@ -26,7 +26,7 @@ public interface Machine {
   Machine REAL = new RealMachine();
 
   /** Creates a steady clock that starts at the time of day. Keep it to measure a duration. */
-  SteadyClock clock();
+  SteadyClock newClock();
 
   /** A thread-safe source of random numbers. */
   RandomGenerator random();

@@ -27,7 +27,7 @@ final class RealMachine implements Machine {
   private final SecureRandom random = new SecureRandom();
 
   @Override
-  public SteadyClock clock() {
+  public SteadyClock newClock() {
     return new SteadyClock(Clock.systemUTC());
   }
 

@@ -35,7 +35,7 @@ final class ClusterChangeDetector {
   ClusterChangeDetector(Connected broker, BrokerIdentity initialIdentity) {
     this.broker = broker;
     this.initialIdentity = initialIdentity;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.nextCheckNanos = clock.nanos() + CHECK_INTERVAL.toNanos();
   }
 

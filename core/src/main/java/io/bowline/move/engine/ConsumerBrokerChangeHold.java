@@ -112,7 +112,7 @@ public final class ConsumerBrokerChangeHold {
             deadLetterAndShedTopics);
     this.broker = broker;
     this.spec = spec;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.hasRetryOrGapStore = laneStorePlacements.isPresent();
   }
 

@@ -49,7 +49,7 @@ final class RelayPlacementHold implements RelayBrokerChangeHold {
     this.broker = broker;
     this.outboxLabel = outboxLabel;
     this.machine = broker.machine();
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.nextCheckNanos = clock.nanos();
   }
 

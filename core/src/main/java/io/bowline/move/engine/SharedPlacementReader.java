@@ -41,7 +41,7 @@ final class SharedPlacementReader {
 
   private SharedPlacementReader(Machine machine, PlacementStore store) {
     this.machine = machine;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.store = store;
     this.lastAnswer = new Answer(NOTHING, clock.nanos());
   }

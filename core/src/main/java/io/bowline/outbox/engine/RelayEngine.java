@@ -136,7 +136,7 @@ public final class RelayEngine implements AutoCloseable {
     this.leaseDuration = settings.leaseDuration();
     this.warnAfter = settings.degradedAfterAge();
     this.machine = settings.producer().broker().machine();
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.relayId = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
     this.lanePool =
         machine.pool(settings.laneThreadCount(), threadFactoryFor("lane"), new DiscardPolicy());

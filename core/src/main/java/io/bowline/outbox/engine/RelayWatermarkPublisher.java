@@ -111,7 +111,7 @@ final class RelayWatermarkPublisher {
       Executor threads,
       BooleanSupplier repeatsForAll) {
     this.broker = broker;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.store = store;
     this.outboxLabel = outboxLabel;
     this.threads = threads;

@@ -106,7 +106,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     this.settings = settings;
 
     this.broker = broker;
-    clock = broker.machine().clock();
+    clock = broker.machine().newClock();
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source(), settings.belongsToRelay());
     long bytes = settings.window().bytes();

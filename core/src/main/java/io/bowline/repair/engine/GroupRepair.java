@@ -56,7 +56,7 @@ public record GroupRepair(
     if (isClosed) {
       ChangeLog.logOperatorAction(
           operator,
-          Resender.brokerOf(producers).machine().clock().instant(),
+          Resender.brokerOf(producers).machine().newClock().instant(),
           "closed " + checked.gap() + ": nothing of it is lacking");
     }
     return isClosed;

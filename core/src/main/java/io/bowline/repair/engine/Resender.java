@@ -116,7 +116,7 @@ public final class Resender {
       selection.kept.forEach(resender::sendKept);
       ChangeLog.logOperatorAction(
           operator,
-          brokerOf(producerOfSource).machine().clock().instant(),
+          brokerOf(producerOfSource).machine().newClock().instant(),
           "resent %s of outbox %s to group %s of %s"
               .formatted(
                   Plural.of(resender.confirmed, "message"),

@@ -154,7 +154,7 @@ public final class SelfCheckRun {
       Map<String, Sender> senders, Duration settleTime, LogPositions positions) {
     SelfCheckStore.State before = store.readState();
     earlierVerdicts = before.unsettled();
-    long deadline = broker.machine().clock().millis() + MAX_WORK_MILLIS;
+    long deadline = broker.machine().newClock().millis() + MAX_WORK_MILLIS;
     Reconciliation run =
         Reconciliation.begin(
             broker,
@@ -222,7 +222,7 @@ public final class SelfCheckRun {
       long end = Math.max(reached, Math.min(until, reached + SLICE_MILLIS));
       run.judgeSpan(sender, reached, end, this::record);
       reached = end;
-    } while (reached < until && broker.machine().clock().millis() < deadline);
+    } while (reached < until && broker.machine().newClock().millis() < deadline);
     return Math.max(since, Math.min(reached, firstUnstoredAt));
   }
 

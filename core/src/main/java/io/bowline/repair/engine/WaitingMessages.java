@@ -90,7 +90,7 @@ final class WaitingMessages {
             : admin.browse(topic, group);
     if (browsed.isPresent()) {
       try (BacklogCursor cursor = browsed.get()) {
-        readBacklog(cursor, broker.machine().clock());
+        readBacklog(cursor, broker.machine().newClock());
       }
       return;
     }

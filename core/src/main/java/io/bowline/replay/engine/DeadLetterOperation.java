@@ -127,7 +127,7 @@ public final class DeadLetterOperation {
             OtherGroups.warnThatReplayReachesOthers(
                 broker.transport().admin(), tally.replayTargetTopics(), request.group()));
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
-    tally.describeOldLetters(broker.machine().clock().instant()).ifPresent(warnings::add);
+    tally.describeOldLetters(broker.machine().newClock().instant()).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }
 
@@ -175,7 +175,7 @@ public final class DeadLetterOperation {
 
   private void writeChangeLog(String operator, String state) {
     ChangeLog.logOperatorAction(
-        operator, broker.machine().clock().instant(), request + " " + state);
+        operator, broker.machine().newClock().instant(), request + " " + state);
   }
 
   private DeadLetterPassResult dryRun(ReplayResultCollector tally) {

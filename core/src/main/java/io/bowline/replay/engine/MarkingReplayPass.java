@@ -132,7 +132,7 @@ final class MarkingReplayPass {
   private void writeMarks(List<Received> letters) {
     List<Outgoing> records =
         letters.stream()
-            .map(letter -> marks.createLetterMark(letter, broker.machine().clock().instant()))
+            .map(letter -> marks.createLetterMark(letter, broker.machine().newClock().instant()))
             .toList();
     List<CompletableFuture<Receipt>> sends =
         records.stream().map(broker.transport()::send).toList();

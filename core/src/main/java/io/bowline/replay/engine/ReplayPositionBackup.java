@@ -145,7 +145,7 @@ final class ReplayPositionBackup {
    */
   private void writePositionMarks(ReplayTimeBudget time)
       throws ExecutionException, TimeoutException {
-    Instant now = broker.machine().clock().instant();
+    Instant now = broker.machine().newClock().instant();
     IdentityHashMap<CompletableFuture<Receipt>, Long> sends = new IdentityHashMap<>();
     acknowledgedUpToByLane.forEach((lane, position) -> {
       if (positionToSaveByLane.getOrDefault(lane, 0L) > marks.settledBeforePosition(lane)) {

@@ -25,7 +25,7 @@ final class ReplayTimeBudget {
 
   ReplayTimeBudget(Machine machine, Duration timeout) {
     this.machine = machine;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.deadlineNanos = clock.nanos() + SteadyClock.nanos(timeout);
   }
 

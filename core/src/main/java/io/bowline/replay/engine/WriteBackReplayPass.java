@@ -119,7 +119,7 @@ final class WriteBackReplayPass implements LaneListener {
       Consumer<ReplayProgress> progressListener) {
     this.admin = broker.transport().admin();
     this.machine = broker.machine();
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.limits = limits;
     this.request = request;
     this.sender = sender;

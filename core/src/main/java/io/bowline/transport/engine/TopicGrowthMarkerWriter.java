@@ -55,7 +55,7 @@ public final class TopicGrowthMarkerWriter {
   public TopicGrowthMarkerWriter(Growable broker, Machine machine) {
     this.broker = broker;
     this.machine = machine;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
   }
 
   /**

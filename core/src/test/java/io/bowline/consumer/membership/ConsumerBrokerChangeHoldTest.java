@@ -197,7 +197,7 @@ class ConsumerBrokerChangeHoldTest {
       consumers.add(start());
       ScriptedSubscription billing = broker.nextSubscription();
       int before = records.reads.get();
-      SteadyClock clock = machine.clock();
+      SteadyClock clock = machine.newClock();
       machine.runUntil("the store was read often", () -> records.reads.get() >= before + 30);
       // Each may read once by itself, if it has started after the last shared read.
       Duration passed = Duration.ofNanos(clock.nanos());
@@ -293,7 +293,7 @@ class ConsumerBrokerChangeHoldTest {
 
   @Test
   void theAgeOfAPauseDoesNotIncludeThatOfTheConsumer() {
-    SteadyClock clock = machine.clock();
+    SteadyClock clock = machine.newClock();
     ReliableConsumer consumer = start();
     try {
       machine.advance(Duration.ofDays(1));
@@ -307,7 +307,7 @@ class ConsumerBrokerChangeHoldTest {
   }
 
   private void assertReadsEveryFiveSeconds() {
-    SteadyClock clock = machine.clock();
+    SteadyClock clock = machine.newClock();
     int before = records.reads.get();
     machine.runUntil("the store was read often", () -> records.reads.get() >= before + 10);
     Duration passed = Duration.ofNanos(clock.nanos());

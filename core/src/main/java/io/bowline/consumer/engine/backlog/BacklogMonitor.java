@@ -61,7 +61,7 @@ public final class BacklogMonitor {
       @Nullable LoadShedder loadShedder) {
     this.backlogQuery = backlogQuery;
     this.machine = machine;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.alarm = alarm;
     this.loadShedder = loadShedder;
     this.inMemoryBacklog = new InMemoryBacklogSampler(alarm != null);

@@ -109,7 +109,7 @@ public final class StoreOutageDetector {
   public StoreOutageDetector(String consumerName, String group, Machine machine) {
     this.consumerName = consumerName;
     this.machine = machine;
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.lastProgressNanos = clock.nanos();
     this.probeThreads =
         machine.pool(

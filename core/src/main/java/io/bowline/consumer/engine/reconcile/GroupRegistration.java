@@ -41,7 +41,7 @@ public final class GroupRegistration {
   /** Must be created before the consumer joins its group, and be followed by {@link #close}. */
   public GroupRegistration(Connected broker, ConsumerSettings settings) {
     this.settings = settings;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     Optional<GroupStarting> starting = broker.transport().capability(GroupStarting.class);
     // An older group may have had members without an inbox, whose effects a resend would repeat.
     Optional<Duration> age =

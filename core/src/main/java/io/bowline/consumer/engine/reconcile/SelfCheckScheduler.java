@@ -90,7 +90,7 @@ public final class SelfCheckScheduler {
   private SelfCheckScheduler(
       Connected broker, ConsumerSettings settings, SelfCheckSource source, ConsumerMeters meters) {
     this.broker = broker;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.settings = settings;
     this.source = source;
     this.store = source.openCheckStore(settings.topic());

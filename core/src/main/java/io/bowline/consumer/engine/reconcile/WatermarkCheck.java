@@ -119,7 +119,7 @@ public final class WatermarkCheck {
       LaneEndProofs proofs,
       Duration pause) {
     this.broker = broker;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.topic = settings.topic();
     this.group = settings.group();
     this.store = store;

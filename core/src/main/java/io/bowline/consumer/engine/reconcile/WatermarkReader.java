@@ -67,7 +67,7 @@ final class WatermarkReader {
     if (!mayHaveRecords()) {
       return;
     }
-    SteadyClock clock = broker.machine().clock();
+    SteadyClock clock = broker.machine().newClock();
     long deadline = clock.nanos() + FIRST_RECORD_TIMEOUT.toNanos();
     try (Subscription subscription = broker.transport().subscribe(spec, new IgnoredLanes())) {
       int read = 0;

@@ -136,7 +136,7 @@ public final class HandlerThreadPool {
   /** Runs user code on one more thread, and waits at most this long until all latches are open. */
   public void runOnExtraThreadAndWait(
       Runnable task, List<CountDownLatch> completionLatches, Duration timeout) {
-    SteadyClock clock = machine.clock();
+    SteadyClock clock = machine.newClock();
     long end = clock.nanos() + timeout.toNanos();
     machine.start(() -> runAsHandlerThread(task), "bowline-handler-" + threadNameSuffix);
     try {

@@ -56,7 +56,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
     this.broker = broker;
     this.settings = settings;
     this.isStartChosen = isStartChosen;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.quietUntilNanos =
         clock.nanos() + (settings.service() == null ? START_OF_OTHER_GROUPS.toNanos() : 0);
     OF_RUNNING_CONSUMERS.add(this);

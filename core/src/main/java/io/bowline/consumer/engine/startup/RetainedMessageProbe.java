@@ -53,7 +53,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
    */
   RetainedMessageProbe(Connected broker, String topic, String group, Duration declaredWindow) {
     this.broker = broker;
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.topic = topic;
     this.group = group;
     this.declaredWindow = capAndAdd(declaredWindow, MARGIN);
@@ -99,7 +99,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
       return longer(least, fetchConfiguredTime().orElse(least));
     }
     try (BacklogCursor cursor = opened) {
-      Instant now = broker.machine().clock().instant();
+      Instant now = broker.machine().newClock().instant();
       Duration age = least;
       while (age.compareTo(FOR_EVER) < 0) {
         cursor.rewind(null);

@@ -126,7 +126,7 @@ public final class HeldSends implements UnitOfWork.HeldWork {
       return;
     }
     Duration limit = Durations.min(timeLeft.orElse(MAX_WAIT), MAX_WAIT);
-    SteadyClock elapsed = Machine.REAL.clock();
+    SteadyClock elapsed = Machine.REAL.newClock();
     while (!waiting.isEmpty()) {
       CommitSender sender = waiting.getFirst().sender();
       List<HeldMessage> run =

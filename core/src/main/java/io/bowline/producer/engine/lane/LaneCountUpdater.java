@@ -86,7 +86,7 @@ final class LaneCountUpdater {
     this.transport = broker.transport();
     this.audit = broker.audit();
     this.machine = broker.machine();
-    this.clock = machine.clock();
+    this.clock = machine.newClock();
     this.confirmTimeout = settings.confirmTimeout();
     this.laneLookup = settings.sendsOnlyOutboxRows() ? transport::countLanes : transport::lanes;
     this.outcomes = outcomes;

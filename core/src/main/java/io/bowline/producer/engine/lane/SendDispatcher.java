@@ -68,7 +68,7 @@ final class SendDispatcher {
       SendThreads threads,
       Consumer<String> onNotStored) {
     this.transport = broker.transport();
-    this.clock = broker.machine().clock();
+    this.clock = broker.machine().newClock();
     this.random = broker.machine().random();
     this.stamper = stamper;
     this.outcomes = outcomes;

@@ -21,7 +21,7 @@ public record ProducerInstance(
   /** Starts an instance with a new epoch. */
   public static ProducerInstance begin(String source, EpochStore store, Machine machine) {
     // 43 bits of milliseconds above 20 random ones: later ones are greater, and two are not equal.
-    long epoch = (machine.clock().millis() << 20) | machine.random().nextInt(1 << 20);
+    long epoch = (machine.newClock().millis() << 20) | machine.random().nextInt(1 << 20);
     OptionalLong before = store.begin(source, epoch);
     if (before.isPresent() && before.getAsLong() >= epoch) { // the clock was moved back
       epoch = before.getAsLong() + 1;

@@ -33,7 +33,7 @@ class GapProgressSaverTest {
       new GapProgressSaver(
           new GapSettings(
               "orders", "billing", null, GapStoreChoice.named(store, HandlerStores.of(store))),
-          Machine.REAL.clock(),
+          Machine.REAL.newClock(),
           () -> false,
           guard);
 

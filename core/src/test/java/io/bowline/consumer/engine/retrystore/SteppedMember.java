@@ -68,7 +68,7 @@ final class SteppedMember implements AutoCloseable {
   SteppedMember() {
     RetryStoreSettings settings =
         new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR, message -> "");
-    SteadyClock clock = machine.clock();
+    SteadyClock clock = machine.newClock();
     components =
         new RetryStoreComponents(
             "billing",

@@ -61,7 +61,7 @@ final class SimulatedMachine implements Machine {
   }
 
   @Override
-  public SteadyClock clock() {
+  public SteadyClock newClock() {
     return new SteadyClock(START_INSTANT.plusNanos(time.nowNanos()), time::nowNanos);
   }
 

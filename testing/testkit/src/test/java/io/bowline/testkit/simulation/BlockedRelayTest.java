@@ -23,7 +23,7 @@ final class BlockedRelayTest {
   private final VirtualTimeScheduler time = system.time;
   private final SimulatedMachine machine = system.newMachine("relay");
   private final InMemoryOutboxStore outbox =
-      new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
+      new InMemoryOutboxStore("trades", system.newMachine("the database").newClock());
   private volatile boolean hangs = true;
 
   @AfterEach

@@ -24,7 +24,7 @@ final class ClosingRelayTest {
   private final VirtualTimeScheduler time = system.time;
   private final SimulatedMachine machine = system.newMachine("job");
   private final InMemoryOutboxStore outbox =
-      new InMemoryOutboxStore("invoices", system.newMachine("the database").clock());
+      new InMemoryOutboxStore("invoices", system.newMachine("the database").newClock());
   private final AtomicInteger sendsUntilSilence = new AtomicInteger(Integer.MAX_VALUE);
 
   @AfterEach

@@ -81,7 +81,7 @@ final class CombinationGroup {
     ledger = scenario.ledger;
     partner = scenario.partner;
     ledger.setMessageStoredListener(this::noteCopy);
-    RetryStore store = new InMemoryRetryStore(scenario.broker.machine().clock());
+    RetryStore store = new InMemoryRetryStore(scenario.broker.machine().newClock());
     stored = store.keys(SimulatedBroker.TOPIC, NAME);
     RetryQueues queues = store.queues(SimulatedBroker.TOPIC, NAME);
     RetryQueues watched =

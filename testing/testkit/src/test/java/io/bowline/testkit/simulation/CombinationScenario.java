@@ -485,7 +485,7 @@ final class CombinationScenario {
             SimulatedBroker.TOPIC,
             CombinationGroup.NAME,
             Instant.EPOCH,
-            shop.clock().instant().plusSeconds(60));
+            shop.newClock().instant().plusSeconds(60));
     var counts =
         GapReport.make(scope, sentLog, group.gaps).sources().stream()
             .filter(one -> one.source().equals("shop"))

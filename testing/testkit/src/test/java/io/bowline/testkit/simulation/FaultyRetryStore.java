@@ -94,7 +94,7 @@ final class FaultyRetryStore {
     this.broker = scenario.broker;
     this.flaw = flaw;
     this.dangerOfWrites = time.chance(0.5) ? 0.04 : 0.15;
-    RetryStore store = new InMemoryRetryStore(scenario.ground.clock());
+    RetryStore store = new InMemoryRetryStore(scenario.ground.newClock());
     keys = store.keys(SimulatedBroker.TOPIC, RetryScenario.GROUP);
     queues = store.queues(SimulatedBroker.TOPIC, RetryScenario.GROUP);
   }

@@ -23,7 +23,7 @@ final class IdleRelaysTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
   private final VirtualTimeScheduler time = system.time;
   private final InMemoryOutboxStore outbox =
-      new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
+      new InMemoryOutboxStore("trades", system.newMachine("the database").newClock());
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private int renewals;
   private @Nullable SimulatedMachine lastRenewer;

@@ -77,7 +77,7 @@ final class PartnerScenario {
   }
 
   SteadyClock clock() {
-    return service.clock();
+    return service.newClock();
   }
 
   void useInboxThatIsDownFor(Duration outage) {

@@ -85,7 +85,7 @@ final class RelayScenario {
   RelayScenario(Simulation plan) {
     system = new SimulatedSystem(plan);
     time = system.time;
-    outbox = new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
+    outbox = new InMemoryOutboxStore("trades", system.newMachine("the database").newClock());
     writer = new OutboxWriter(system, outbox);
     system.ledger.setMessageStoredListener(this::recordStored);
   }

@@ -120,7 +120,7 @@ final class TrafficScenario {
     time = new VirtualTimeScheduler(seed);
     ledger = new SimulationLedger(time);
     service = createMachine("service");
-    store = new InMemoryRetryStore(service.clock());
+    store = new InMemoryRetryStore(service.newClock());
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
     broker.createTopic(SimulatedBroker.TOPIC, lanes);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
