@@ -92,6 +92,8 @@
     <bowline.tags>-Xep:InvalidBlockTag:OFF</bowline.tags>
     <!-- SQL is kept in named constants, and a method may return a shared empty list instead of a new one. -->
     <bowline.style>-Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</bowline.style>
+    <!-- A parameter of a lambda, or a variable, that is not used is called _. -->
+    <bowline.unnamed>-Xep:UnnamedVariable:WARN -XepOpt:UnnamedVariable:OnlyRenameVariablesNamedUnused=false</bowline.unnamed>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <!-- Where a module's tests are. Some modules run those of another one. -->
@@ -589,7 +591,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.style} ${bowline.errorprone}</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.style} ${bowline.unnamed} ${bowline.errorprone}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -49,7 +49,7 @@ final class ObservabilityPageTest {
         ReliableConsumer consumer =
             new ConsumerBuilder(connected, "orders", "billing")
                 .drainRetryStore(new InMemoryRetryStore())
-                .start(message -> {});
+                .start(_ -> {});
         OutboxRelay relay =
             OutboxRelay.of(new EmptyOutbox(), new ProducerBuilder(connected, "trades"))
                 .metrics(registry)
@@ -79,7 +79,7 @@ final class ObservabilityPageTest {
     ConsumerBuilder builder =
         new ConsumerBuilder(connected, "orders", "billing").deadLetters("dead");
     try (ReliableConsumer consumer =
-        builder.start(message -> {
+        builder.start(_ -> {
           throw new Unprocessable("no such bean");
         })) {
       broker.nextSubscription().deliver(0, "k", "a", Map.of());

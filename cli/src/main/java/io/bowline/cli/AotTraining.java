@@ -45,7 +45,7 @@ final class AotTraining {
     while (!server.isClosed()) {
       try {
         server.accept().close();
-      } catch (IOException closed) {
+      } catch (IOException _) {
         return;
       }
     }

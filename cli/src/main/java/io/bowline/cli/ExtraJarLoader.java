@@ -66,8 +66,8 @@ final class ExtraJarLoader {
     }
     ClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), Main.class.getClassLoader());
     try {
-      ServiceLoader.load(TransportProvider.class, loader).forEach(provider -> {});
-      ServiceLoader.load(Driver.class, loader).forEach(driver -> {});
+      ServiceLoader.load(TransportProvider.class, loader).forEach(_ -> {});
+      ServiceLoader.load(Driver.class, loader).forEach(_ -> {});
     } catch (ServiceConfigurationError | LinkageError broken) {
       throw unusableJarError(program, broken);
     }

@@ -206,7 +206,7 @@ final class CommandLineRabbitIT {
   private boolean isThere(Bowline bowline) {
     try {
       return bowline.admin().backlog(topic, "bowline-tail-look").messages() >= 0;
-    } catch (TransportException refused) {
+    } catch (TransportException _) {
       return false;
     }
   }

@@ -94,11 +94,11 @@ final class DottedNamesOnRocketIT {
     }
     bowline
         .consumer(spec, shipping)
-        .start(parcels.handler((order, sql) -> shipped.add(order.id())));
+        .start(parcels.handler((order, _) -> shipped.add(order.id())));
     bowline
         .consumer(spec, billing)
         .start(
-            bills.handler((order, sql) -> {
+            bills.handler((order, _) -> {
               if (billingIsBroken.get()) {
                 throw new Unprocessable("a bug");
               }

@@ -95,7 +95,7 @@ final class Installation {
       String stat = Files.readString(Path.of("/proc/" + process.pid(), "stat"), ISO_8859_1);
       String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", -1);
       return fields.length > 3 && !fields[0].equals("Z") && sessions.contains(fields[3]);
-    } catch (IOException ended) {
+    } catch (IOException _) {
       return false;
     }
   }

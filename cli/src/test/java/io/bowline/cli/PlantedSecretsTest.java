@@ -130,7 +130,7 @@ final class PlantedSecretsTest {
   private void sendAndKeep(Message order) throws Exception {
     JdbcOutbox outbox = JdbcOutbox.in(orders.database, "kept").keepSent(Duration.ofDays(1));
     outbox.inTransaction(connection -> outbox.append(connection, order));
-    try (OutboxRelay relay = OutboxRelay.of(outbox, orders.bowline.producer("shop")).start()) {
+    try (var _ = OutboxRelay.of(outbox, orders.bowline.producer("shop")).start()) {
       Patience.until("it is sent", () -> outbox.pending().rows() == 0);
     }
   }

@@ -37,7 +37,7 @@ final class RedisRetentionIT {
           bowline
               .consumer(topic, topic)
               .dedupe(RedisDedupeStore.in(redis))
-              .start(order -> isHandled.set(true))) {
+              .start(_ -> isHandled.set(true))) {
         Patience.until("it is handled", isHandled::get, consumer::health);
       }
       RedisCommands<String, String> commands = client.connect().sync();

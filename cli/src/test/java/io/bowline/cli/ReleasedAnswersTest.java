@@ -65,7 +65,7 @@ final class ReleasedAnswersTest {
   }
 
   private void note(String path, String type) {
-    today.computeIfAbsent(path, unseen -> new TreeSet<>()).add(type);
+    today.computeIfAbsent(path, _ -> new TreeSet<>()).add(type);
   }
 
   private void compare(String file) throws IOException {
@@ -108,7 +108,7 @@ final class ReleasedAnswersTest {
           bowline
               .consumer("beans", "service")
               .deadLetters("dead")
-              .start(message -> {
+              .start(_ -> {
                 throw new Unprocessable("no such bean");
               })) {
         // A consumer that is closed earlier leaves the message to the next one.

@@ -94,9 +94,9 @@ public final class TravellingOrders implements AutoCloseable {
   public String sendWhileGrowing() {
     String key = TopicGrowthScenario.SLOW_KEY;
     send(key, "first");
-    bowline.admin().grow(topic, 4, Duration.ZERO, (growth, left) -> {});
+    bowline.admin().grow(topic, 4, Duration.ZERO, (_, _) -> {});
     send(key, "second");
-    bowline.admin().grow(topic, 8, Duration.ZERO, (growth, left) -> {});
+    bowline.admin().grow(topic, 8, Duration.ZERO, (_, _) -> {});
     send(key, "third");
     return key;
   }
@@ -108,12 +108,12 @@ public final class TravellingOrders implements AutoCloseable {
     send("anna", "paid", "bad-kept", "bad-replayed", "bad-discarded", "late");
     JdbcRetryStore retries = JdbcRetryStore.in(database);
     try (JdbcInbox inbox = JdbcInbox.in(database, billing).open();
-        ReliableConsumer bills =
+        ReliableConsumer _ =
             bowline
                 .consumer(spec, billing)
                 .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
                 .retryStore(retries, Duration.ofSeconds(5))
-                .start(inbox.handler((order, connection) -> bill(order)))) {
+                .start(inbox.handler((order, _) -> bill(order)))) {
       Patience.until("the last is stored", () -> retries.keys(topic, billing).summary().keys() > 0);
       Patience.until("all are acknowledged", () -> backlog(topic, billing) == 0);
     }
@@ -185,7 +185,7 @@ public final class TravellingOrders implements AutoCloseable {
     TopicSpec ofLedger = TopicSpec.of(topic).lanes(2).groups(ledger).deadLetters(ledger + ".dead");
     bowline.admin().ensure(ofLedger);
     send("carl", "bad-second");
-    try (ReliableConsumer consumer =
+    try (ReliableConsumer _ =
         bowline.consumer(ofLedger, ledger).start(TravellingOrders::bill)) {
       Patience.until("it is dead", () -> backlog(ledger + ".dead", ledger + ".replay") == 1);
     }
@@ -229,12 +229,12 @@ public final class TravellingOrders implements AutoCloseable {
   /** Lets a group move every message to the retry store. */
   @SuppressWarnings("try") // the consumer only has to run
   public void moveToRetryStore(String group) {
-    try (ReliableConsumer failing =
+    try (ReliableConsumer _ =
         bowline
             .consumer(topic, group)
             .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
             .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
-            .start(order -> {
+            .start(_ -> {
               throw new IllegalStateException("the partner is down");
             })) {
       Patience.until("all are in the retry store", () -> backlog(topic, group) == 0);
@@ -244,7 +244,7 @@ public final class TravellingOrders implements AutoCloseable {
   /** Lets billing make dead letters of the orders of a key, and process all others. */
   @SuppressWarnings("try") // the consumer only has to run
   public void rejectKey(String key, String deadLetterTopic) {
-    try (ReliableConsumer consumer =
+    try (ReliableConsumer _ =
         bowline
             .consumer(topic, billing)
             .deadLetters(deadLetterTopic)

@@ -234,7 +234,7 @@ final class TwoTeams implements AutoCloseable {
         () -> {
           try {
             return plain.admin().backlog(nameFor(topic), nameFor(ofGroup)).messages() >= 0;
-          } catch (TransportException missing) {
+          } catch (TransportException _) {
             return false;
           }
         });

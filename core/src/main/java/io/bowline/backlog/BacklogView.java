@@ -95,7 +95,7 @@ public record BacklogView(
           lanes.put(lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
         });
     held.forEach(
-        (lane, ours) -> lanes.computeIfAbsent(lane, fresh -> laneFromHeldMessages(ours, now)));
+        (lane, ours) -> lanes.computeIfAbsent(lane, _ -> laneFromHeldMessages(ours, now)));
     return new BacklogView(
         OptionalLong.of(leavesOut ? reported.messages() + all : reported.messages()),
         lanes,

@@ -25,7 +25,7 @@ public final class ConflictBackOff {
   public static void pauseAfter(int attempt) {
     try {
       Threads.pause(Machine.REAL, randomPauseAfter(attempt, Machine.REAL.random()));
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -34,7 +34,7 @@ public final class ContextClassLoaderSwitch {
   private static boolean canLoad(@Nullable ClassLoader loader, Class<?> type) {
     try {
       return Class.forName(type.getName(), false, loader) == type;
-    } catch (ClassNotFoundException unknown) {
+    } catch (ClassNotFoundException _) {
       return false;
     }
   }

@@ -118,7 +118,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     try {
       boolean hurried = retrySignal.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
       log.debug("The start of the {} is tried again; asked to: {}", description, hurried);
-    } catch (InterruptedException closed) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       closing = true;
     }
@@ -149,7 +149,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     try {
       boolean over = attemptsEnded.await(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
       log.debug("The start of the {} has ended: {}", description, over);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     T running = startedResource;

@@ -116,7 +116,7 @@ public final class ParallelTasks {
       while (thread.isAlive()) {
         try {
           thread.join();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
           interrupted = true;
           threads.forEach(Thread::interrupt);
         }

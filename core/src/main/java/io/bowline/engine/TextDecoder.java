@@ -25,7 +25,7 @@ public final class TextDecoder {
     String text;
     try {
       text = charsetOf(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException malformed) {
+    } catch (CharacterCodingException _) {
       throw new CharConversionException(NO_TEXT);
     }
     if (text.indexOf('\0') >= 0) { // UTF-16 without a mark is often valid UTF-8

@@ -90,7 +90,7 @@ public final class Threads {
             thread,
             failure);
       }
-    } catch (RuntimeException | Error notLogged) {
+    } catch (RuntimeException | Error _) {
       // Logging can fail too, such as when memory is short. The task must still run again.
     }
   }
@@ -159,7 +159,7 @@ public final class Threads {
   public static boolean join(Thread thread, Duration timeout) {
     try {
       thread.join(Math.max(1, timeout.toMillis()));
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     return !thread.isAlive();
@@ -172,7 +172,7 @@ public final class Threads {
   public static boolean awaitTermination(ExecutorService pool, long timeoutNanos) {
     try {
       return pool.awaitTermination(timeoutNanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

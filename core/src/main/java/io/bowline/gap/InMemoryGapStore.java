@@ -42,14 +42,14 @@ public final class InMemoryGapStore implements GapStore {
 
   @Override
   public synchronized Claim claim(GroupLane lane) {
-    StoredLane kept = lanes.computeIfAbsent(lane, fresh -> new StoredLane());
+    StoredLane kept = lanes.computeIfAbsent(lane, _ -> new StoredLane());
     kept.removeOldChains();
     return new Claim(lane, ++kept.latestClaimNumber, List.copyOf(kept.chains.values()));
   }
 
   @Override
   public synchronized Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
-    StoredLane kept = lanes.computeIfAbsent(lane, fresh -> new StoredLane());
+    StoredLane kept = lanes.computeIfAbsent(lane, _ -> new StoredLane());
     Set<ChainId> ids = new HashSet<>(kept.chainsWithGaps);
     wanted.forEach(chain -> ids.add(new ChainId(chain.source(), chain.epoch())));
     return new Claim(

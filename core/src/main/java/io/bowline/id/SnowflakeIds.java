@@ -105,7 +105,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   private static long parseId(String id) {
     try {
       return Long.parseLong(id.substring(Math.max(0, id.length() - DIGITS)));
-    } catch (NumberFormatException another) {
+    } catch (NumberFormatException _) {
       return -1;
     }
   }

@@ -67,7 +67,7 @@ public final class UuidV7Ids implements MessageIds {
       return uuid != null && uuid.version() == 7 && uuid.variant() == 2
           ? OptionalLong.of(uuid.getMostSignificantBits() >>> 16)
           : OptionalLong.empty();
-    } catch (IllegalArgumentException another) {
+    } catch (IllegalArgumentException _) {
       return OptionalLong.empty();
     }
   }

@@ -392,7 +392,7 @@ public final class Received {
   public Optional<byte[]> binaryHeader(String name) {
     return raw().headers().stream()
         .filter(header -> header.name().equals(name))
-        .reduce((earlier, later) -> later)
+        .reduce((_, later) -> later)
         .flatMap(RawMessage.Header::bytes);
   }
 

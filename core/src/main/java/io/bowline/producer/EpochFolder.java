@@ -48,7 +48,7 @@ public final class EpochFolder implements EpochStore {
   public synchronized OptionalLong begin(String source, long epoch) {
     String name = toFileName(source);
     try (FileChannel guard = FileChannel.open(folder.resolve(name + ".lock"), CREATE, WRITE);
-        FileLock lock = guard.lock()) {
+        var _ = guard.lock()) {
       Path file = folder.resolve(name);
       OptionalLong before = readEpoch(file);
       writeAtomically(file, Long.toHexString(epoch));

@@ -90,7 +90,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
   public static GapReport make(Scope scope, SentLog sentLog, GapStore gapStore) {
     Map<SentChain, SentNumberRange> stretches = new LinkedHashMap<>();
     for (SentMark mark : sentLog.read(scope.topic, scope.from, scope.to)) {
-      stretches.computeIfAbsent(mark.chain(), first -> new SentNumberRange()).add(mark, scope.from);
+      stretches.computeIfAbsent(mark.chain(), _ -> new SentNumberRange()).add(mark, scope.from);
     }
     Map<Integer, List<ChainState>> states = gapStore.read(scope.topic, scope.group);
     Map<String, SourceReport> bySource = new TreeMap<>();

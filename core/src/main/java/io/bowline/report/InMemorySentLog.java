@@ -35,7 +35,7 @@ public final class InMemorySentLog implements SentLog {
   public synchronized void add(List<SentMark> marks) {
     for (SentMark mark : marks) {
       NavigableMap<Instant, Long> numbers =
-          sentNumberHistoryByChain.computeIfAbsent(mark.chain(), fresh -> new TreeMap<>());
+          sentNumberHistoryByChain.computeIfAbsent(mark.chain(), _ -> new TreeMap<>());
       numbers.merge(mark.at(), mark.number(), Math::max);
       if (numbers.size() > MAX_MARKS_OF_CHAIN) {
         numbers.pollFirstEntry();

@@ -69,7 +69,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
     void setAttemptCounts(long row, int attempts, int deferrals) {
       messages.computeIfPresent(
           row,
-          (same, was) ->
+          (_, was) ->
               new StoredMessage(
                   row,
                   was.content().tried(attempts, deferrals),
@@ -106,7 +106,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
         }
       }
       for (long row : StoredDuplicates.findRows(databasesByRow, rows)) {
-        messages.computeIfPresent(row, (same, was) -> change.apply(was));
+        messages.computeIfPresent(row, (_, was) -> change.apply(was));
       }
     }
   }
@@ -121,7 +121,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
 
   @Override
   public synchronized LaneKeys claim(int lane) {
-    LaneState claimed = lanes.computeIfAbsent(lane, any -> new LaneState());
+    LaneState claimed = lanes.computeIfAbsent(lane, _ -> new LaneState());
     claimed.claimNumber++;
     return keysOf(lane, claimed, NO_VERSION);
   }

@@ -39,7 +39,7 @@ public final class InMemoryRetryStore implements RetryStore {
 
   private InMemoryRetryQueues queuesOf(String topic, String group) {
     return queuesByTopicAndGroup.computeIfAbsent(
-        List.of(topic, group), any -> new InMemoryRetryQueues(clock));
+        List.of(topic, group), _ -> new InMemoryRetryQueues(clock));
   }
 
   @Override

@@ -223,7 +223,7 @@ public final class BrokerAddress {
   private static String percentDecode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
-    } catch (IllegalArgumentException showsTheText) {
+    } catch (IllegalArgumentException _) {
       throw malformedAddressError(
           "a % is not followed by two hexadecimal digits: write %25 for % itself");
     }

@@ -183,7 +183,7 @@ public interface BrokerAdmin {
    */
   default Growth grow(String topic, int lanes) {
     Duration settle = growable().map(Growable::settleTime).orElse(Duration.ZERO);
-    return grow(topic, lanes, settle, (growth, left) -> {});
+    return grow(topic, lanes, settle, (_, _) -> {});
   }
 
   /**

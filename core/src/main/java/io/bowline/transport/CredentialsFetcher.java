@@ -51,9 +51,9 @@ final class CredentialsFetcher {
       return running.result.get(left, TimeUnit.NANOSECONDS);
     } catch (ExecutionException failed) {
       return fallBackToLastCredentials("failed", failed.getCause());
-    } catch (TimeoutException slow) {
+    } catch (TimeoutException _) {
       return fallBackToLastCredentials("did not answer within " + longest.toMillis() + " ms", null);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return fallBackToLastCredentials("had not answered when the thread was interrupted", null);
     }

@@ -143,7 +143,7 @@ public record KeyStoreFile(String property, String file, String type, String pas
     for (String algorithm : List.of("RSA", "EC", "EdDSA")) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(bytes));
-      } catch (InvalidKeySpecException another) {
+      } catch (InvalidKeySpecException _) {
         // The key has another algorithm.
       }
     }

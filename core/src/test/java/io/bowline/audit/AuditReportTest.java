@@ -78,12 +78,12 @@ final class AuditReportTest {
 
   @Test
   void aFactThatIsUnknownCannotBeJudged() {
-    assertEquals(GOOD, Fact.of(3).judge(COPIES, number -> GOOD));
+    assertEquals(GOOD, Fact.of(3).judge(COPIES, _ -> GOOD));
     assertEquals(
-        UNREAD, Fact.<Integer>unknown("no right", "grant it").judge(COPIES, number -> GOOD));
+        UNREAD, Fact.<Integer>unknown("no right", "grant it").judge(COPIES, _ -> GOOD));
     assertEquals(
         UNREAD,
-        Fact.<Integer>unknown("no right", "grant it").then(Fact::of).judge(COPIES, one -> GOOD));
-    assertEquals(BAD, Fact.of(3).then(three -> Fact.of(three - 2)).judge(COPIES, one -> BAD));
+        Fact.<Integer>unknown("no right", "grant it").then(Fact::of).judge(COPIES, _ -> GOOD));
+    assertEquals(BAD, Fact.of(3).then(three -> Fact.of(three - 2)).judge(COPIES, _ -> BAD));
   }
 }

@@ -49,7 +49,7 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
 
   public HandlerStores.Database describe(boolean allowsRetryStore) {
     return new HandlerStores.Database(
-        this, this, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, allowsRetryStore);
+        this, this, HandlerStores.NO_PURGE, (_, _) -> () -> {}, allowsRetryStore);
   }
 
   public StoreHandler versionGuard(Handler work) {
@@ -60,7 +60,7 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
   public static Handler routed(
       Handler work, Function<Received, String> bulkheadOf, int maxDatabases) {
     HandlerStores.Routing routing =
-        new HandlerStores.Routing(message -> "", bulkheadOf, maxDatabases);
+        new HandlerStores.Routing(_ -> "", bulkheadOf, maxDatabases);
     return new StoreHandler(HandlerStores.routedInbox(RETENTION, routing), work);
   }
 

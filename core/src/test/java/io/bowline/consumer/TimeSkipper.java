@@ -47,7 +47,7 @@ public final class TimeSkipper {
   public Machine machine() {
     return createProxy(
         Machine.class,
-        (proxy, method, arguments) ->
+        (_, method, arguments) ->
             switch (method.getName()) {
               case "clock" ->
                   new SteadyClock(Instant.EPOCH, () -> System.nanoTime() + skippedNanos.get());
@@ -59,7 +59,7 @@ public final class TimeSkipper {
   private ScheduledExecutorService interceptTasks(Object timer) {
     return createProxy(
         ScheduledExecutorService.class,
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("scheduleWithFixedDelay")) {
             periodicTasks.add((Runnable) arguments[0]);
             arguments[0] = (Runnable) () -> {};

@@ -121,7 +121,7 @@ class ChainStateCodecTest {
       byte[] part = Arrays.copyOf(bytes, length);
       try {
         assertTrue(!RICH.equals(ChainStateCodec.read(part)));
-      } catch (IllegalArgumentException reported) {
+      } catch (IllegalArgumentException _) {
         refused++;
       }
     }

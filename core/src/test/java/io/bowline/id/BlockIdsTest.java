@@ -81,7 +81,7 @@ class BlockIdsTest {
     try {
       assertEquals(id, ids.next());
       return true;
-    } catch (IdsUnavailable notYet) {
+    } catch (IdsUnavailable _) {
       return false;
     }
   }
@@ -151,7 +151,7 @@ class BlockIdsTest {
   @Test
   void aStoreMayGiveFewerNumbersThanWereAskedFor() {
     BlockIds ids =
-        BlockIds.of(most -> new IdBlock(counter.reserve(2).first(), 2)).prefix("").open();
+        BlockIds.of(_ -> new IdBlock(counter.reserve(2).first(), 2)).prefix("").open();
     for (int i = 1; i <= 7; i++) {
       assertEquals("" + i, ids.next());
     }
@@ -181,7 +181,7 @@ class BlockIdsTest {
   void manyThreadsDrawNoIdTwiceAndLeaveNoneOut() {
     BlockIds shared = BlockIds.of(counter).prefix("").blockSize(100).open();
     Set<String> drawn = ConcurrentHashMap.newKeySet();
-    IntStream.range(0, 100_000).parallel().forEach(i -> drawn.add(shared.next()));
+    IntStream.range(0, 100_000).parallel().forEach(_ -> drawn.add(shared.next()));
     assertEquals(100_000, drawn.size());
     assertTrue(drawn.contains("1") && drawn.contains("100000"));
   }

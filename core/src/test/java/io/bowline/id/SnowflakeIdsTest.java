@@ -157,7 +157,7 @@ class SnowflakeIdsTest {
   void manyThreadsDrawNoIdTwice() {
     try (SnowflakeIds shared = SnowflakeIds.worker(1_023).prefix("").open()) {
       Set<String> drawn = ConcurrentHashMap.newKeySet();
-      IntStream.range(0, 100_000).parallel().forEach(i -> drawn.add(shared.next()));
+      IntStream.range(0, 100_000).parallel().forEach(_ -> drawn.add(shared.next()));
       assertEquals(100_000, drawn.size());
     }
   }

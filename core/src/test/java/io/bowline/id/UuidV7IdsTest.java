@@ -97,7 +97,7 @@ class UuidV7IdsTest {
   void manyThreadsDrawNoIdTwice() {
     UuidV7Ids shared = UuidV7Ids.system();
     Set<String> drawn = ConcurrentHashMap.newKeySet();
-    IntStream.range(0, 100_000).parallel().forEach(i -> drawn.add(shared.next()));
+    IntStream.range(0, 100_000).parallel().forEach(_ -> drawn.add(shared.next()));
     assertEquals(100_000, drawn.size());
   }
 

@@ -118,7 +118,7 @@ class WorkerHistoriesTest {
           ids++;
           assertTrue(drawn.add(id), "twice: " + id);
           use(one, id);
-        } catch (IdsUnavailable refused) {
+        } catch (IdsUnavailable _) {
           return;
         }
       }

@@ -79,7 +79,7 @@ class CodecTest {
       random.nextBytes(body);
       try {
         assertArrayEquals(body, received(body).body(Codec.text()).getBytes(UTF_8), "seed " + seed);
-      } catch (Undecodable refused) {
+      } catch (Undecodable _) {
         assertThrows(
             CharacterCodingException.class,
             () -> UTF_8.newDecoder().decode(java.nio.ByteBuffer.wrap(body)),

@@ -57,7 +57,7 @@ final class ConfirmOrderTest {
       entered.countDown();
       try {
         release.await();
-      } catch (InterruptedException interrupted) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
       return sent.answer();

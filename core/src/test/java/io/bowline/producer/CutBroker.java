@@ -59,7 +59,7 @@ final class CutBroker {
   private void store(Sent sent) {
     List<Integer> texts =
         stored.computeIfAbsent(
-            Objects.requireNonNull(sent.message().key()), k -> new ArrayList<>());
+            Objects.requireNonNull(sent.message().key()), _ -> new ArrayList<>());
     int text = Integer.parseInt(sent.text());
     if (!texts.contains(text)) {
       texts.add(text);

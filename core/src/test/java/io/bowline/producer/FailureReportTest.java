@@ -45,7 +45,7 @@ class FailureReportTest {
     });
     Thread caller =
         new Thread(() -> {
-          var unusedToo = producer.send(message);
+          var _ = producer.send(message);
         });
     caller.start();
     handOver.awaitBegun();

@@ -26,7 +26,7 @@ final class LazyProducerOrderTest {
     }
     TransportConfig config = broker.connected().config();
     Connected lazy =
-        new Connected(new LazyTransport(config.address(), () -> broker), config, opened -> {});
+        new Connected(new LazyTransport(config.address(), () -> broker), config, _ -> {});
     ReliableProducer producer =
         new ProducerBuilder(lazy, "shop").order(order).maxBlock(Duration.ofMinutes(2)).open();
     var _ = producer.sendAll(Collections.nCopies(4, Message.to("orders").key("anna")));

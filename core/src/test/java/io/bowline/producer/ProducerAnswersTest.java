@@ -390,7 +390,7 @@ class ProducerAnswersTest {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
-    fixture.broker.lookup(topic -> {
+    fixture.broker.lookup(_ -> {
       throw new TransportException(Verdict.REFUSED, "no such topic");
     });
     var first = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));

@@ -135,7 +135,7 @@ class ProducerCloseTest {
   void aSendRejectedByClosingDuringALookupIsNeverSent() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     CompletableFuture<Integer> answer = new CompletableFuture<>();
-    broker.lookup(topic -> {
+    broker.lookup(_ -> {
       asked.countDown();
       return answer.join();
     });
@@ -150,7 +150,7 @@ class ProducerCloseTest {
   @Test
   void aCallbackMayClose() throws InterruptedException {
     CompletableFuture<SendReport> closed =
-        producer.send(MESSAGE).thenApply(receipt -> producer.close(Duration.ofDays(1)));
+        producer.send(MESSAGE).thenApply(_ -> producer.close(Duration.ofDays(1)));
     broker.nextSend().confirm();
     Await.until("it is closed without waiting for itself", closed::isDone);
     assertCounts(1, 0, 0, closed.join());
@@ -183,7 +183,7 @@ class ProducerCloseTest {
     });
     CountDownLatch begun = new CountDownLatch(4);
     List<Thread> senders =
-        IntStream.range(0, 4).mapToObj(i -> sender(racing, sends, begun)).toList();
+        IntStream.range(0, 4).mapToObj(_ -> sender(racing, sends, begun)).toList();
     senders.forEach(Thread::start);
     begun.await();
     racing.close(Duration.ZERO);

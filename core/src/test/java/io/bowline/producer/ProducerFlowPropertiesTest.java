@@ -54,8 +54,8 @@ class ProducerFlowPropertiesTest {
       assertFirstEffectsInOrder(fixture.stored, sends);
     }
 
-    fixture.silent = message -> false;
-    fixture.failure = message -> null;
+    fixture.silent = _ -> false;
+    fixture.failure = _ -> null;
     fixture.bytesPerSecond = 1L << 30;
     fixture.machine.pass(Duration.ofMinutes(10));
     assertEquals(0, fixture.gauge("inflight.messages"));
@@ -70,7 +70,7 @@ class ProducerFlowPropertiesTest {
     fixture.bytesPerSecond = 1L << (13 + random.nextInt(12));
     fixture.silent = message -> message.lane() < silentLanes;
     fixture.failure =
-        message ->
+        _ ->
             random.nextInt(100) < percent
                 ? new TransportException(
                     List.of(Verdict.values()).get(random.nextInt(3)), "by chance")

@@ -211,8 +211,8 @@ class ProducerGrowthTest {
     fixture.roundTrip = ofMillis(10);
     grow(2, 4, MOVING);
     duringMove(() -> {
-      var unusedSend = send("c");
-      var unusedBatch = fixture.producer().sendAll(List.of(message("d"), message("e")));
+      var _ = send("c");
+      var _ = fixture.producer().sendAll(List.of(message("d"), message("e")));
     });
     awaitCheck();
     store("f");
@@ -225,8 +225,8 @@ class ProducerGrowthTest {
   void aMoveWaitsNeitherForOtherTopicsNorForMessagesWithoutAKey() {
     store("a");
     fixture.silent = record -> text(record).equals("unanswered");
-    fixture.send(1, i -> Message.to("orders").text("unanswered"));
-    fixture.send(1, i -> Message.to("one").key(KEY).text("unanswered"));
+    fixture.send(1, _ -> Message.to("orders").text("unanswered"));
+    fixture.send(1, _ -> Message.to("one").key(KEY).text("unanswered"));
     grow(2, 4, MOVING);
     awaitCheck();
     assertEquals(2, store("b"));
@@ -238,7 +238,7 @@ class ProducerGrowthTest {
     var _ = send("a");
     fixture.roundTrip = ofMillis(10);
     grow(2, 4, MOVING);
-    duringMove(() -> fixture.send(1, i -> message("b")));
+    duringMove(() -> fixture.send(1, _ -> message("b")));
     fixture.machine.pass(CHECK_INTERVAL.multipliedBy(4));
     store("c");
 
@@ -250,7 +250,7 @@ class ProducerGrowthTest {
     store("a");
     grow(2, 4, MOVING);
     refuseFences();
-    duringMove(() -> fixture.send(1, i -> message("b")));
+    duringMove(() -> fixture.send(1, _ -> message("b")));
     awaitCheck();
     store("c");
 
@@ -263,7 +263,7 @@ class ProducerGrowthTest {
     grow(2, 4, MOVING);
     refuseFences();
     fixture.silent = record -> text(record).equals("held");
-    duringMove(() -> fixture.send(1, i -> Message.to("orders").text("held")));
+    duringMove(() -> fixture.send(1, _ -> Message.to("orders").text("held")));
     fixture.machine.pass(CHECK_INTERVAL.multipliedBy(3));
     assertEquals(1, fixture.attempts.stream().filter(fixture.silent).count());
   }
@@ -273,7 +273,7 @@ class ProducerGrowthTest {
     store("a");
     grow(2, 4, MOVING);
     fixture.silent = record -> record.lane() == 3;
-    duringMove(() -> fixture.send(1, i -> message("b")));
+    duringMove(() -> fixture.send(1, _ -> message("b")));
     fixture.machine.after(
         CHECK_INTERVAL.plusMillis(2_100).toNanos(),
         () -> assertStored("a in 0, seal in 0, seal in 1, fence in 2 for 0, b in 0"));
@@ -289,7 +289,7 @@ class ProducerGrowthTest {
             text(record).equals("b") && fixture.machine.nanos() < ofSeconds(7).toNanos()
                 ? new TransportException(Verdict.NOT_STORED, "no leader")
                 : null;
-    duringMove(() -> fixture.send(1, i -> message("b")));
+    duringMove(() -> fixture.send(1, _ -> message("b")));
     awaitCheck();
     store("c");
 
@@ -322,7 +322,7 @@ class ProducerGrowthTest {
     grow(2, 4, MOVING);
     refuseFences();
     assertEquals(Outcome.REJECTED, failureOf(finish(send("a"))).outcome());
-    fixture.failure = record -> null;
+    fixture.failure = _ -> null;
     fixture.stored.clear();
     store("b");
     assertStored(FENCES + "b in 2");
@@ -399,9 +399,9 @@ class ProducerGrowthTest {
   /** Has a send fail while the broker reports 2 lanes; returns the lane of the key after that. */
   private int laneAfterRecount() {
     fixture.broker.topic("orders", 2);
-    fixture.failure = record -> new TransportException(Verdict.REFUSED, "no such lane");
+    fixture.failure = _ -> new TransportException(Verdict.REFUSED, "no such lane");
     failureOf(finish(send("refused")));
-    fixture.failure = record -> null;
+    fixture.failure = _ -> null;
     fixture.machine.pass(ofSeconds(2));
     return store("later");
   }

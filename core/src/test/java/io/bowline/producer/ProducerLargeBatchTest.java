@@ -189,7 +189,7 @@ class ProducerLargeBatchTest {
     AtomicBoolean stillInterrupted = new AtomicBoolean();
     Thread caller =
         new Thread(() -> {
-          var _ = producer.sendAll(messages(3, i -> ORDER)).thenAccept(result::complete);
+          var _ = producer.sendAll(messages(3, _ -> ORDER)).thenAccept(result::complete);
           stillInterrupted.set(Thread.currentThread().isInterrupted());
         });
     caller.start();
@@ -219,8 +219,8 @@ class ProducerLargeBatchTest {
   void aBatchCompletesOnTheCallbackThread() throws InterruptedException {
     var thread =
         open(builder())
-            .sendAll(messages(2, i -> ORDER))
-            .thenApply(result -> Thread.currentThread().getName());
+            .sendAll(messages(2, _ -> ORDER))
+            .thenApply(_ -> Thread.currentThread().getName());
     CompletableFuture<String> name = new CompletableFuture<>(); // a join could run the stage itself
     var _ = thread.thenAccept(name::complete);
     broker.nextSend().confirm();
@@ -235,7 +235,7 @@ class ProducerLargeBatchTest {
     var batch =
         open(new ProducerBuilder(broker.connected().telemetry(telemetry), "shop")
                 .maxBlock(Await.limit()))
-            .sendAll(messages(2, i -> ORDER));
+            .sendAll(messages(2, _ -> ORDER));
     Sent first = broker.nextSend();
     assertTrue(first.message().headers().containsKey(Observed.HEADER));
     first.confirm();

@@ -96,7 +96,7 @@ class ProducerLimitsTest {
   @Test
   void aFailedLookupIsRepeated() throws InterruptedException {
     AtomicInteger asked = new AtomicInteger();
-    broker.lookup(topic -> {
+    broker.lookup(_ -> {
       if (asked.getAndIncrement() < 6) {
         throw new TransportException(Verdict.UNKNOWN, "no answer");
       }
@@ -209,7 +209,7 @@ class ProducerLimitsTest {
   @Test
   void aSendOutlastsALookupWithoutAnAnswer() {
     AtomicInteger lookups = new AtomicInteger();
-    broker.lookup(topic -> {
+    broker.lookup(_ -> {
       if (lookups.incrementAndGet() == 1) {
         throw new TransportException(Verdict.UNKNOWN, "no answer");
       }

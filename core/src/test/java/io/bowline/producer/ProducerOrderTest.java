@@ -192,7 +192,7 @@ class ProducerOrderTest {
       sends.add(send("key-" + i % 7, "" + i));
     }
     for (CompletableFuture<Receipt> send : sends) {
-      send.handle((receipt, failure) -> true).join();
+      send.handle((_, _) -> true).join();
     }
     synchronized (stored) {
       stored.forEach((key, texts) -> assertEquals(texts.stream().sorted().toList(), texts, key));
@@ -206,7 +206,7 @@ class ProducerOrderTest {
       if (chance > 3) {
         List<Long> texts =
             stored.computeIfAbsent(
-                Objects.requireNonNull(sent.message().key()), key -> new ArrayList<>());
+                Objects.requireNonNull(sent.message().key()), _ -> new ArrayList<>());
         long text = Long.parseLong(sent.text());
         if (!texts.contains(text)) {
           texts.add(text);

@@ -202,7 +202,7 @@ class ProducerOutcomesTest {
   @Test
   void aTransportThatAnswersNothingAtAllEndsUnknown() throws InterruptedException {
     producer = builder.retry(Retry.attempts(1)).open();
-    broker.sending(sent -> nothing());
+    broker.sending(_ -> nothing());
     assertEquals(Outcome.UNKNOWN, failureOf(send("k", "a")).outcome());
   }
 
@@ -263,13 +263,13 @@ class ProducerOutcomesTest {
     AtomicReference<String> thread = new AtomicReference<>();
     CompletableFuture<Receipt> send = send("k", "a");
     CompletableFuture<Void> chained =
-        send.thenAccept(receipt -> thread.set(Thread.currentThread().getName()));
+        send.thenAccept(_ -> thread.set(Thread.currentThread().getName()));
     broker.nextSend().confirm(); // on this thread, as on a client's I/O thread
     chained.join();
     assertEquals("bowline-callbacks-shop", thread.get());
     CompletableFuture<Receipt> refused = send("k", "b");
     CompletableFuture<Receipt> seen =
-        refused.whenComplete((r, failure) -> thread.set(Thread.currentThread().getName() + "!"));
+        refused.whenComplete((_, _) -> thread.set(Thread.currentThread().getName() + "!"));
     broker.nextSend().fail(Verdict.REFUSED);
     failureOf(seen);
     assertEquals("bowline-callbacks-shop!", thread.get());
@@ -278,7 +278,7 @@ class ProducerOutcomesTest {
   @Test
   void aBlockingDependentStageDelaysNoMessage() throws InterruptedException {
     CompletableFuture<Void> release = new CompletableFuture<>();
-    CompletableFuture<Void> blocked = send("k", "a").thenAccept(receipt -> release.join());
+    CompletableFuture<Void> blocked = send("k", "a").thenAccept(_ -> release.join());
     CompletableFuture<Receipt> next = send("k", "b");
     broker.nextSend().confirm();
     broker.nextSend().confirm();
@@ -290,7 +290,7 @@ class ProducerOutcomesTest {
   @Test
   void theDeadlineEndsASendThatFailsOnAndOn() {
     producer = hasty().deadline(Duration.ofSeconds(3)).open();
-    broker.sending(sent -> {
+    broker.sending(_ -> {
       machine.advance(Duration.ofSeconds(1));
       return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
     });
@@ -319,7 +319,7 @@ class ProducerOutcomesTest {
         new ProducerBuilder(broker.connected(Duration.ofMinutes(2)).machine(machine), "shop")
             .retry(Retry.forever().backoff(ms(1), ms(2)))
             .open();
-    broker.sending(sent -> {
+    broker.sending(_ -> {
       machine.advance(Duration.ofMinutes(2));
       return CompletableFuture.failedFuture(new TransportException(Verdict.UNKNOWN, "silent"));
     });

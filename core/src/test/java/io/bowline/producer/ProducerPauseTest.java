@@ -39,7 +39,7 @@ class ProducerPauseTest {
 
   @Test
   void aLaneThatIsTurnedDownProbesWithOneMessageAndResumes() {
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     var sends = fixture.send("one", 1_000, 10);
     fixture.machine.pass(ofSeconds(10));
     int before = fixture.attempts.size();
@@ -49,7 +49,7 @@ class ProducerPauseTest {
     assertTrue(probes >= 9 && probes <= 13, probes + " probes");
     assertEquals(1, fixture.gauge("paused.lanes"));
 
-    fixture.failure = message -> null;
+    fixture.failure = _ -> null;
     assertWithin(ofSeconds(6), fixture.finish(sends));
     assertEquals(1_000, confirmed(sends));
     assertEquals(0, fixture.gauge("paused.lanes"));
@@ -57,7 +57,7 @@ class ProducerPauseTest {
 
   @Test
   void messagesTakeTurnsAsProbesSoThatEachHasFewCopies() {
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 15; i++) {
       sends.add(send("m" + i));
@@ -71,11 +71,11 @@ class ProducerPauseTest {
 
   @Test
   void aConfirmedProbeDoesNotReleaseAllMessagesAtOnce() {
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     fixture.send("one", 1_000, 10);
     fixture.machine.pass(ofSeconds(10));
     int before = fixture.attempts.size();
-    fixture.failure = message -> fixture.stored.isEmpty() ? null : nack;
+    fixture.failure = _ -> fixture.stored.isEmpty() ? null : nack;
     fixture.machine.pass(ofSeconds(6));
     assertEquals(1, fixture.stored.size());
     assertTrue(fixture.attempts.size() - before < 20);
@@ -98,7 +98,7 @@ class ProducerPauseTest {
   @Test
   void aKeyThatAlwaysFailsEndsAtTheDeadlineWhileItsLaneGetsConfirms() {
     fixture.failure = message -> "bad".equals(message.key()) ? nack : null;
-    var bad = fixture.send(10, i -> Message.to("one").key("bad"));
+    var bad = fixture.send(10, _ -> Message.to("one").key("bad"));
     for (int second = 0; second < 120; second++) {
       fixture.send("one", 1, 10);
       fixture.machine.pass(ofSeconds(1));
@@ -119,10 +119,10 @@ class ProducerPauseTest {
 
   @Test
   void aRefusedProbeIsFollowedByTheNextAtOnce() {
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     var sends = List.of(send("a"), send("b"), send("c"));
     fixture.machine.pass(ofSeconds(20));
-    fixture.failure = message -> TransportException.ofMessage("large", null);
+    fixture.failure = _ -> TransportException.ofMessage("large", null);
     fixture.producer().retryNow();
     assertWithin(ofMillis(50), fixture.finish(sends));
   }
@@ -132,10 +132,10 @@ class ProducerPauseTest {
     fixture.builder.order(Order.PIPELINED);
     fixture.finish(List.of(send("k")));
     fixture.stored.clear();
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     var sends = fixture.send(500, i -> Message.to("one").key("k").id("" + i));
     fixture.machine.pass(ofSeconds(30));
-    fixture.failure = message -> null;
+    fixture.failure = _ -> null;
     fixture.finish(sends);
     assertEquals(
         IntStream.range(0, 500).mapToObj(i -> "" + i).toList(),
@@ -144,7 +144,7 @@ class ProducerPauseTest {
 
   @Test
   void anUntriedMessageIsRejectedWithTheCauseOfThePause() {
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     var sends = fixture.send("one", 1_000, 10);
     assertWithin(ProducerBuilder.DEFAULT_DEADLINE, fixture.finish(sends));
     SendException last = failureOf(sends.get(999));
@@ -153,7 +153,7 @@ class ProducerPauseTest {
     String said = String.valueOf(last.getMessage());
     assertTrue(said.contains("paused") && said.contains("(lane 0): a queue is full"), said);
 
-    fixture.failure = message -> null;
+    fixture.failure = _ -> null;
     fixture.machine.pass(ofSeconds(5));
     assertWithin(ofMillis(20), fixture.finish(List.of(send("later"))));
   }
@@ -161,9 +161,9 @@ class ProducerPauseTest {
   @Test
   void messagesWithoutAKeyAvoidAPausedLane() {
     fixture.failure = message -> message.lane() == 3 ? nack : null;
-    fixture.send(160, i -> Message.to("orders"));
+    fixture.send(160, _ -> Message.to("orders"));
     fixture.machine.pass(ofSeconds(1));
-    var sends = fixture.send(160, i -> Message.to("orders"));
+    var sends = fixture.send(160, _ -> Message.to("orders"));
     assertWithin(ofMillis(50), fixture.finish(sends));
     assertEquals(160, confirmed(sends));
   }
@@ -171,7 +171,7 @@ class ProducerPauseTest {
   @Test
   void withoutRetriesALaneDoesNotPause() {
     fixture.builder.retry(Retry.attempts(1));
-    fixture.failure = message -> nack;
+    fixture.failure = _ -> nack;
     assertWithin(ofMillis(100), fixture.finish(fixture.send("one", 1_000, 10)));
   }
 }

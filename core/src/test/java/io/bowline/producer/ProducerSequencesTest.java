@@ -107,7 +107,7 @@ class ProducerSequencesTest extends SequencedProducers {
   @Test
   void anInvalidAnswerOfTheStoreRejectsTheSend() {
     for (List<Long> odd : List.of(List.of(1L, 2L), List.<Long>of(), List.of(0L))) {
-      ReliableProducer answered = open(builder().keySequences((source, keys, longest) -> odd));
+      ReliableProducer answered = open(builder().keySequences((_, _, _) -> odd));
       SendException failure = failureOf(answered.send(message("a", "x")));
       assertEquals(Outcome.REJECTED, failure.outcome());
       String said = String.valueOf(failure.getMessage());

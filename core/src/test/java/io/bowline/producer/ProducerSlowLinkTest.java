@@ -130,14 +130,14 @@ class ProducerSlowLinkTest {
     var sends = fixture.send("orders", 1_800, 8 * KIB);
     assertTrue(fixture.finish(sends).compareTo(ProducerBuilder.DEFAULT_DEADLINE) > 0);
     assertEquals(1_800, confirmed(sends));
-    var ofOneKey = fixture.send(1_000, i -> Message.to("orders").key("k"));
+    var ofOneKey = fixture.send(1_000, _ -> Message.to("orders").key("k"));
     fixture.finish(ofOneKey);
     assertEquals(1_000, confirmed(ofOneKey));
   }
 
   @Test
   void theDefaultDeadlineEndsWaitingSendsWhenNothingIsConfirmed() {
-    fixture.silent = message -> true;
+    fixture.silent = _ -> true;
     var sends = fixture.send(5_000, i -> Message.to("orders").key("k" + i % 1_000));
     assertWithin(ProducerBuilder.DEFAULT_DEADLINE, fixture.finish(sends));
     assertEquals(Outcome.UNKNOWN, failureOf(sends.getFirst()).outcome());

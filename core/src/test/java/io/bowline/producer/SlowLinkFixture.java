@@ -53,10 +53,10 @@ final class SlowLinkFixture {
   Duration roundTrip = Duration.ofMillis(10);
 
   /** These get no answer, and end UNKNOWN after the confirm timeout. */
-  Predicate<Outgoing> silent = message -> false;
+  Predicate<Outgoing> silent = _ -> false;
 
   /** How an attempt fails; null if it does not. */
-  Function<Outgoing, @Nullable TransportException> failure = message -> null;
+  Function<Outgoing, @Nullable TransportException> failure = _ -> null;
 
   /** The longest time from a hand-over to its answer. */
   Duration longestDelay = Duration.ZERO;

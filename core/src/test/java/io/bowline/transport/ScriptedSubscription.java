@@ -34,7 +34,7 @@ public final class ScriptedSubscription
   private final AtomicInteger positions = new AtomicInteger();
   private final AtomicInteger polls = new AtomicInteger();
   private final AtomicInteger handedOut = new AtomicInteger();
-  private volatile Predicate<Delivery> ours = delivery -> true;
+  private volatile Predicate<Delivery> ours = _ -> true;
   private volatile boolean closed;
   @Nullable Prefetching prefetching;
 
@@ -321,7 +321,7 @@ public final class ScriptedSubscription
       if (first != null) {
         taken.add(first);
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -171,13 +171,13 @@ public final class ScriptedTransport implements Transport {
   public Connected connected(Duration confirmTimeout) {
     TransportConfig config =
         TransportConfig.of(BrokerAddress.parse("scripted://test")).confirmTimeout(confirmTimeout);
-    return new Connected(this, config, opened -> {});
+    return new Connected(this, config, _ -> {});
   }
 
   /** What builders are given if the address is that of the in-memory broker. */
   public Connected connectedInMemory() {
     return new Connected(
-        this, TransportConfig.of(BrokerAddress.parse("memory://test")), opened -> {});
+        this, TransportConfig.of(BrokerAddress.parse("memory://test")), _ -> {});
   }
 
   /** The next try of a send, in the order of their coming. */

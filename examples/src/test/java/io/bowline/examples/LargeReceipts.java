@@ -28,7 +28,7 @@ final class LargeReceipts {
       for (String group : groups) {
         bowline
             .consumer(arguments[1], group)
-            .start(message -> {
+            .start(_ -> {
               full.await();
               handled.countDown();
             });

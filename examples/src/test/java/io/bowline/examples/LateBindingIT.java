@@ -45,7 +45,7 @@ final class LateBindingIT {
       channel.queueBind(queue, exchange, "paid");
       List<String> arrived = new CopyOnWriteArrayList<>();
       channel.basicConsume(
-          queue, true, (tag, got) -> arrived.add(new String(got.getBody(), UTF_8)), tag -> {});
+          queue, true, (_, got) -> arrived.add(new String(got.getBody(), UTF_8)), _ -> {});
       for (int key = 0; key < KEYS; key++) {
         append(outbox, key, "viewed");
         append(outbox, key, "paid");

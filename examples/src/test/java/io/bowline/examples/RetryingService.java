@@ -83,7 +83,7 @@ final class RetryingService implements AutoCloseable {
       FailingTopic topic, Breakpoint breakpoint, UnaryOperator<ConsumerBuilder> settings) {
     RetryStore store = JdbcRetryStore.in(breakpoint.wrap(DataSource.class, database));
     Connected broker =
-        new Connected(breakpoint.wrap(Transport.class, transport), config, opened -> {});
+        new Connected(breakpoint.wrap(Transport.class, transport), config, _ -> {});
     ConsumerBuilder member =
         new ConsumerBuilder(broker, topic.name(), topic.group())
             .retry(Retry.forever().backoff(BACKOFF, BACKOFF))

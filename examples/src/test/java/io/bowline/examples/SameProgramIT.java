@@ -138,7 +138,7 @@ final class SameProgramIT {
               bowline
                   .consumer(topic, topic + "-timed")
                   .from(Instant.EPOCH)
-                  .start(message -> {})
+                  .start(_ -> {})
                   .close());
 
       admin.ensure(TopicSpec.of(topic + "-unread").lanes(1));
@@ -186,7 +186,7 @@ final class SameProgramIT {
   private void run(String name, Runnable program) {
     try {
       program.run();
-    } catch (TransportException | CompletionException refused) {
+    } catch (TransportException | CompletionException _) {
       failed.add(name);
     }
   }

@@ -105,7 +105,7 @@ final class TracedService {
   }
 
   private ObservationRegistry bridge() {
-    OtelTracer bridge = new OtelTracer(tracer, new OtelCurrentTraceContext(), event -> {});
+    OtelTracer bridge = new OtelTracer(tracer, new OtelCurrentTraceContext(), _ -> {});
     OtelPropagator headers = new OtelPropagator(GlobalOpenTelemetry.getPropagators(), tracer);
     ObservationRegistry registry = ObservationRegistry.create();
     registry

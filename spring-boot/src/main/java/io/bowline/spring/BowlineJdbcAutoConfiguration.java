@@ -142,7 +142,7 @@ public final class BowlineJdbcAutoConfiguration {
     requireUnscoped(database);
     // ApplicationAvailability is created first so that it gets each event first. A readiness
     // that is published in reply then prevails.
-    context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
+    context.getBeanProvider(ApplicationAvailability.class).forEach(_ -> {});
     boolean mayWait =
         settings.createTables() == BowlineProperties.CreateTables.NEVER
             || ClassUtils.isPresent(ACTUATOR_CLASS, context.getClassLoader())
@@ -390,7 +390,7 @@ public final class BowlineJdbcAutoConfiguration {
         ObjectProvider<ValueMessageConverter> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          new JdbcOutboxWriter(outbox.name(), any -> outbox, database, managers.getIfUnique()),
+          new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, managers.getIfUnique()),
           values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
 

@@ -349,7 +349,7 @@ public final class BowlineListenerAutoConfiguration {
     ValueCodecs bowlineValues(
         ObjectProvider<JsonMapper> mappers, Environment environment, ResourceLoader classes) {
       return new Jackson3Codecs(
-          () -> JacksonMapperSelector.chooseMapper(mappers, any -> true).orElseThrow(),
+          () -> JacksonMapperSelector.chooseMapper(mappers, _ -> true).orElseThrow(),
           environment,
           classes.getClassLoader());
     }

@@ -103,7 +103,7 @@ final class RelayConfiguration {
         outbox,
         beans,
         () -> {
-          creator.forEach(created -> {}); // it and the migrations before it may be lazy too
+          creator.forEach(_ -> {}); // it and the migrations before it may be lazy too
           return tables.stream().anyMatch(RequiredTablesCheck::checkIfOutboxTableIsMissing);
         },
         () ->

@@ -144,7 +144,7 @@ final class TesterIdleWaiter {
           beans.getBean(name, Bowline.class).producer("tester").withoutFailureLog().open();
       closed.close();
       long before = recording.endedSendCount();
-      closed.send(Message.to("tester")).exceptionally(rejected -> null).join();
+      closed.send(Message.to("tester")).exceptionally(_ -> null).join();
       if (recording.endedSendCount() == before) {
         throw new IllegalStateException(
             "BowlineTester cannot see what the bean '%s' sends. Do not disable Bowline's observations in tests; to a Bowline of your own, pass the bean ObservationRegistry with observations(…)"
@@ -178,7 +178,7 @@ final class TesterIdleWaiter {
 
   /** Counts a consumer's unfinished messages by the recording, without those in the retry store. */
   private long countUnfinished(ReliableConsumer consumer) {
-    TagFilteringConsumer filter = consumer instanceof TagFilteringConsumer own ? own : tag -> true;
+    TagFilteringConsumer filter = consumer instanceof TagFilteringConsumer own ? own : _ -> true;
     return recording.countUnfinished(consumer.topic(), consumer.group(), filter)
         - storedKeysOf(consumer).map(keys -> keys.summary().messages()).orElse(0L);
   }

@@ -79,7 +79,7 @@ final class TesterMessageRecorder implements ObservationHandler<Observation.Cont
   public synchronized void onStop(Observation.Context context) {
     if (context instanceof SendContext send) {
       endedSendCount++;
-      inFlightByTopic.computeIfPresent(send.message().topic(), (topic, n) -> n == 1 ? null : n - 1);
+      inFlightByTopic.computeIfPresent(send.message().topic(), (_, n) -> n == 1 ? null : n - 1);
       send.receipt().ifPresent(receipt -> recordConfirmed(send.message(), receipt));
     } else if (context instanceof HandleContext call) {
       DeliveryKey handling = DeliveryKey.of(call);

@@ -65,7 +65,7 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
     this(
-        new JdbcOutboxWriter(outbox.name(), any -> outbox, database, null),
+        new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null),
         textAndBytesConverter());
     applicationSuppliedOutbox = outbox;
   }
@@ -78,7 +78,7 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
     this(
-        new JdbcOutboxWriter(outbox.name(), any -> outbox, database, null),
+        new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null),
         valueMessagesFor(codecs));
     applicationSuppliedOutbox = outbox;
   }

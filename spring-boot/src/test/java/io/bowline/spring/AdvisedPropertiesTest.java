@@ -34,7 +34,7 @@ final class AdvisedPropertiesTest {
     context
         .getBean(TransactionTemplate.class)
         .executeWithoutResult(
-            status -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, "anna", "1"));
+            _ -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, "anna", "1"));
   }
 
   private static void awaitRow(ApplicationContext context, String table) {
@@ -53,7 +53,7 @@ final class AdvisedPropertiesTest {
   }
 
   private static void assertRefused(Shop shop, String words) {
-    assertThat(assertThrows(AssertionError.class, () -> shop.run(context -> {})))
+    assertThat(assertThrows(AssertionError.class, () -> shop.run(_ -> {})))
         .hasStackTraceContaining(words);
   }
 
@@ -147,14 +147,14 @@ final class AdvisedPropertiesTest {
   @Test
   void anExistingTopicNeedsNoNumberOfLanes() {
     Billing service = new Billing();
-    service.with("bowline.topics[0].lanes=3").run(context -> {});
-    new Billing().with("bowline.address=" + service.broker.address()).run(context -> {});
+    service.with("bowline.topics[0].lanes=3").run(_ -> {});
+    new Billing().with("bowline.address=" + service.broker.address()).run(_ -> {});
   }
 
   @Test
   void aRetentionThatTheBrokerCannotSetIsReported() {
     try (ConnectionLog log = new ConnectionLog()) {
-      new Billing().with("bowline.topics[0].dead-letter-retention=30d").run(context -> {});
+      new Billing().with("bowline.topics[0].dead-letter-retention=30d").run(_ -> {});
       assertThat(log.warnings(ServiceTopicCreator.class))
           .contains("retention of topic orders.dead");
     }
@@ -185,7 +185,7 @@ final class AdvisedPropertiesTest {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing()
           .with("bowline.topics[0].retention=7d", "bowline.topics[0].replicas=2")
-          .run(context -> {});
+          .run(_ -> {});
       assertThat(log.warnings(ServiceTopicCreator.class))
           .contains("retention of topic", "replication factor of topic");
       assertThat(log.warnings(IgnoredPropertyWarnings.class)).doesNotContain("bowline.topics");

@@ -58,7 +58,7 @@ final class BowlineTesterTest {
                 says(IllegalStateException.class, tester::awaitIdle, "still open");
                 status.setRollbackOnly();
               });
-          inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Cancelled(3)));
+          inTransaction(context, _ -> outbox.append(Shop.TOPIC, "anna", new Cancelled(3)));
 
           assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
           assertEquals(
@@ -78,7 +78,7 @@ final class BowlineTesterTest {
       postponeDeletions(context.getBean(MessagingComponents.class));
 
       TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-      inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Placed(1)));
+      inTransaction(context, _ -> outbox.append(Shop.TOPIC, "anna", new Placed(1)));
       tester.awaitIdle(Patience.limit());
 
       assertEquals(List.of(new Placed(1)), tester.sent(Shop.TOPIC, Placed.class));
@@ -120,9 +120,9 @@ final class BowlineTesterTest {
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
           Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
           inTransaction(
-              context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
+              context, _ -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
           inTransaction(
-              context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
+              context, _ -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
           tester.awaitIdle(Patience.limit());
           assertEquals(List.of(new Placed(2)), tester.sent(Shop.TOPIC, Placed.class));
         });
@@ -151,7 +151,7 @@ final class BowlineTesterTest {
           var _ = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
           says(AssertionError.class, once, "Topic beans.deduct: 1 sends in flight");
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          inTransaction(context, status -> outbox.append(Message.to(Shop.TOPIC).text("3")));
+          inTransaction(context, _ -> outbox.append(Message.to(Shop.TOPIC).text("3")));
           says(AssertionError.class, once, "Outbox trades: 1 messages are not sent");
           shop.broker.resume();
           tester.awaitIdle(Patience.limit());
@@ -163,7 +163,7 @@ final class BowlineTesterTest {
     @Bean
     ObservationRegistry observations() {
       ObservationRegistry registry = ObservationRegistry.create();
-      registry.observationConfig().observationPredicate((name, context) -> false);
+      registry.observationConfig().observationPredicate((_, _) -> false);
       return registry;
     }
   }

@@ -61,7 +61,7 @@ public final class BrokerAwayTest {
   void aListenerKeepsTheJvmAliveUntilTheApplicationEnds() {
     Billing billing = new Billing(Worker.class).with("bowline.connect-timeout=1s");
     billing.broker.kill();
-    billing.run(context -> {
+    billing.run(_ -> {
       assertThat(keepingAlive()).isNotEmpty();
       billing.broker.start();
       Patience.until(
@@ -77,7 +77,7 @@ public final class BrokerAwayTest {
   void aRelayDoesNotKeepTheJvmAlive() {
     Shop shop = new Shop(false);
     shop.broker.kill();
-    shop.run(context -> assertThat(keepingAlive()).isEmpty());
+    shop.run(_ -> assertThat(keepingAlive()).isEmpty());
   }
 
   @Test
@@ -106,7 +106,7 @@ public final class BrokerAwayTest {
     AtomicInteger calls = new AtomicInteger();
     Bowline.Builder builder = Bowline.at("memory://lazy-" + UUID.randomUUID());
     try (Bowline lazy =
-        builder.connectLazily(reached -> {
+        builder.connectLazily(_ -> {
           if (calls.incrementAndGet() == 1) {
             throw new IllegalStateException("not yet");
           }
@@ -126,7 +126,7 @@ public final class BrokerAwayTest {
     CompletableFuture<Void> end = new CompletableFuture<>();
     Bowline lazy =
         Bowline.at(broker.address())
-            .connectLazily(reached -> {
+            .connectLazily(_ -> {
               preparing.complete(null);
               end.join();
             });

@@ -77,7 +77,7 @@ final class IgnoredPropertiesTest {
 
   @Test
   void anOwnBowlineInMemoryStartsWithoutAnAudit() {
-    new Billing(OwnBroker.class).with("bowline.audit=enforce").run(context -> {});
+    new Billing(OwnBroker.class).with("bowline.audit=enforce").run(_ -> {});
     assertThat(log.all()).contains("Nothing was audited");
   }
 
@@ -125,7 +125,7 @@ final class IgnoredPropertiesTest {
   @Test
   void aPropertyOfTheProductionBrokerDoesNotStopATestInMemory() {
     Billing billing = new Billing().with("bowline.properties.compression.type=lz4");
-    billing.run(context -> billing.send(Billing.order("1")));
+    billing.run(_ -> billing.send(Billing.order("1")));
     assertEquals(1, billing.broker.stored(Billing.TOPIC).size());
   }
 
@@ -136,7 +136,7 @@ final class IgnoredPropertiesTest {
             "bowline.containers=false",
             "bowline.kafka.address=kafka://localhost",
             "bowline.container=false")
-        .run(context -> {});
+        .run(_ -> {});
     assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("bowline.container")
         .doesNotContain("containers", "kafka");

@@ -124,7 +124,7 @@ final class ListenerTopicsTest {
   @Test
   void inMemoryATopicStandsForAQueue() {
     Billing billing = new Billing(Queued.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.send(Billing.order("1"));
       Patience.until("it is read", () -> billing.seen().contains("1"));
     });
@@ -134,7 +134,7 @@ final class ListenerTopicsTest {
   void oneLineSaysWhatIsReadAndPromised() {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing(Matching.class)
-          .run(context ->
+          .run(_ ->
               assertThat(log.all())
                   .containsOnlyOnce(
                       "Consumer billing of orders started: at-least-once delivery, order per"

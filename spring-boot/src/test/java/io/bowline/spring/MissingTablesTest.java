@@ -50,7 +50,7 @@ final class MissingTablesTest {
     @Bean
     @ConditionalOnProperty("migrates")
     ApplicationRunner migration(DataSource database) {
-      return arguments -> JdbcSchema.of(database).create();
+      return _ -> JdbcSchema.of(database).create();
     }
 
     @Bean
@@ -88,7 +88,7 @@ final class MissingTablesTest {
     Patience.until("it is ready", () -> readiness(context) == ReadinessState.ACCEPTING_TRAFFIC);
     new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
         .executeWithoutResult(
-            status -> context.getBean(TransactionalOutbox.class).append("orders", "anna", "1"));
+            _ -> context.getBean(TransactionalOutbox.class).append("orders", "anna", "1"));
     Patience.until("it is billed", () -> context.getBean(Service.class).billed.contains("1"));
   }
 

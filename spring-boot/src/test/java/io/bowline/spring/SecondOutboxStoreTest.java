@@ -177,7 +177,7 @@ final class SecondOutboxStoreTest {
   private static void publishEvent(ApplicationContext context) {
     context
         .getBean(TransactionTemplate.class)
-        .executeWithoutResult(status -> context.publishEvent(new Placed(1)));
+        .executeWithoutResult(_ -> context.publishEvent(new Placed(1)));
   }
 
   private void awaitRowsOfBothStores(ApplicationContext context) {
@@ -303,7 +303,7 @@ final class SecondOutboxStoreTest {
   void anInstanceWithoutARelayLogsNothing() {
     shop.with(WithSameName.class)
         .property("bowline.outbox.relay.enabled", "false")
-        .run(context -> {});
+        .run(_ -> {});
     assertEquals(List.of(), warnings());
   }
 

@@ -65,7 +65,7 @@ final class ServiceHealthAggregatorTest {
 
     @Bean
     ConsumerCustomizer impatient() {
-      return (consumer, listener) -> consumer.stuckAfter(Duration.ofSeconds(1));
+      return (consumer, _) -> consumer.stuckAfter(Duration.ofSeconds(1));
     }
   }
 

@@ -122,7 +122,7 @@ final class SeveralDatabasesTest {
       return switch (environment.getProperty("inboxes", "routed")) {
         case "unrouted" -> BowlineDatabases.of(source);
         case "misrouted" ->
-            BowlineDatabases.of(source).routeInboxes(message -> "north", name -> {}, () -> {});
+            BowlineDatabases.of(source).routeInboxes(_ -> "north", _ -> {}, () -> {});
         default -> routing.toDatabases();
       };
     }
@@ -195,7 +195,7 @@ final class SeveralDatabasesTest {
             context
                 .getBean(TransactionTemplate.class)
                 .executeWithoutResult(
-                    status -> work.accept(context.getBean(TransactionalOutbox.class))));
+                    _ -> work.accept(context.getBean(TransactionalOutbox.class))));
   }
 
   private static void appendOrder(ApplicationContext context, String tenant, int number) {
@@ -303,7 +303,7 @@ final class SeveralDatabasesTest {
         .property("bowline.listeners.beans.attempt-store", "true")
         .property("bowline.listeners.beans.retry.backoff", "1m")
         .property("bowline.listeners.beans.retry.max-backoff", "1m");
-    run((context, tenants) -> {
+    run((context, _) -> {
       JdbcTemplate common = context.getBean(CommonStores.class).common.jdbc;
       Supplier<List<?>> counted =
           () ->
@@ -522,14 +522,14 @@ final class SeveralDatabasesTest {
   })
   void aSetupThatCannotWorkFailsTheStart(String property, String value, String reason) {
     shop.property(property, value);
-    assertThatThrownBy(() -> shop.run(context -> {})).hasStackTraceContaining(reason);
+    assertThatThrownBy(() -> shop.run(_ -> {})).hasStackTraceContaining(reason);
   }
 
   @Test
   void aListenerWithoutADecisionOnTheRetryStoreFailsTheStart() {
     Shop undecided = new Shop(true).with(Tenants.class).with(Invoices.class);
 
-    assertThatThrownBy(() -> undecided.run(context -> {}))
+    assertThatThrownBy(() -> undecided.run(_ -> {}))
         .hasStackTraceContaining("retry-store.after=0s")
         .hasStackTraceContaining("retry-store.mode=off");
   }
@@ -537,7 +537,7 @@ final class SeveralDatabasesTest {
   /** The plain name was the source of the outbox, before the service had several databases. */
   @Test
   void directSendsKeepASourceOfTheirOwn() {
-    run((context, tenants) -> {
+    run((context, _) -> {
       send(context, order("north", 1));
       assertThat(context.getBean(MeterRegistry.class).getMeters())
           .extracting(meter -> String.valueOf(meter.getId().getTag("source")))
@@ -593,7 +593,7 @@ final class SeveralDatabasesTest {
   @Test
   void aRaisedConcurrencyAppliesToEachDatabaseOfAListenerWithSeveralTopics() {
     shop.with(HeldInvoices.class);
-    run((context, tenants) -> {
+    run((context, _) -> {
       Semaphore calls = context.getBean(HeldInvoices.class).mayReturn;
       for (int number = 0; number < 5; number++) {
         appendOrder(context, "north", number);

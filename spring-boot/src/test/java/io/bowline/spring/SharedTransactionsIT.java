@@ -139,9 +139,9 @@ final class SharedTransactionsIT {
 
   /** What the listener does after it has saved its booking, and what its event listeners do. */
   static class Steps {
-    volatile BiConsumer<Booking, Received> listener = (booking, message) -> {};
-    volatile Consumer<Booking> beforeCommit = booking -> {};
-    volatile Consumer<Booking> afterCommit = booking -> {};
+    volatile BiConsumer<Booking, Received> listener = (_, _) -> {};
+    volatile Consumer<Booking> beforeCommit = _ -> {};
+    volatile Consumer<Booking> afterCommit = _ -> {};
 
     @TransactionalEventListener(phase = TransactionPhase.BEFORE_COMMIT)
     void before(Saved saved) {
@@ -245,7 +245,7 @@ final class SharedTransactionsIT {
     }
 
     List<Integer> numbers(String query) {
-      return jdbc.query("select " + query, (row, index) -> row.getInt(1));
+      return jdbc.query("select " + query, (row, _) -> row.getInt(1));
     }
 
     List<String> answers() {
@@ -351,7 +351,7 @@ final class SharedTransactionsIT {
       service.jdbc.execute(
           "create table checked_late (id int unique deferrable initially deferred)");
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             service.append(Integer.toString(booking.id));
             if (booking.id == BAD) {
               cause(fault, booking, service);
@@ -380,7 +380,7 @@ final class SharedTransactionsIT {
       List<Booking> earlier = new CopyOnWriteArrayList<>();
       List<String> seen = new CopyOnWriteArrayList<>();
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             seen.add(
                 service.numbers("id from booking").size()
                     + " "
@@ -397,7 +397,7 @@ final class SharedTransactionsIT {
     run(service -> {
       service.jdbc.update("insert into ledger (id, version) values (1, 0)");
       service.steps.listener =
-          (booking, message) ->
+          (_, _) ->
               service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
       service.handle(orders());
       assertEquals(List.of(ORDERS), service.numbers("version from ledger"));
@@ -410,7 +410,7 @@ final class SharedTransactionsIT {
       service.jdbc.update("insert into ledger (id, version) values (1, 0)");
       AtomicInteger calls = new AtomicInteger();
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             Ledger ledger = service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
             booking.note = "version " + ledger.version;
             if (calls.getAndIncrement() == 0) {
@@ -433,7 +433,7 @@ final class SharedTransactionsIT {
         .property(jpa + "hibernate.cache.default_cache_concurrency_strategy", "read-write");
     run(service -> {
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             if (booking.id == ORDERS - 1) {
               throw new Unprocessable("after the other messages");
             }
@@ -451,7 +451,7 @@ final class SharedTransactionsIT {
     run(service -> {
       List<String> expected = new CopyOnWriteArrayList<>();
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             service.append("first " + booking.id);
             service.context.publishEvent(new Booked("all", booking.id));
             expected.add("first " + booking.id);
@@ -474,7 +474,7 @@ final class SharedTransactionsIT {
     run(service -> {
       List<String> seen = new CopyOnWriteArrayList<>();
       Consumer<Booking> note = booking -> seen.add(booking.id + " " + service.scope());
-      service.steps.listener = (booking, message) -> note.accept(booking);
+      service.steps.listener = (booking, _) -> note.accept(booking);
       service.steps.beforeCommit = note;
       service.steps.afterCommit = note;
       service.handle(orders());
@@ -487,7 +487,7 @@ final class SharedTransactionsIT {
     run(service -> {
       List<Integer> called = new CopyOnWriteArrayList<>();
       service.steps.listener =
-          (booking, message) ->
+          (booking, _) ->
               TransactionSynchronizationManager.registerSynchronization(
                   new TransactionSynchronization() {
                     @Override
@@ -525,9 +525,9 @@ final class SharedTransactionsIT {
       var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
       service.context.getBean(TransactionTracker.class).postProcessBeforeInitialization(other, "");
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             if (booking.id == BAD) {
-              new TransactionTemplate(other).executeWithoutResult(status -> {});
+              new TransactionTemplate(other).executeWithoutResult(_ -> {});
               throw new Unprocessable("after the other commit");
             }
           };
@@ -543,10 +543,10 @@ final class SharedTransactionsIT {
       service.context.getBean(TransactionTracker.class).postProcessBeforeInitialization(other, "");
       service.jdbc.execute("create table audit (id int)");
       service.steps.listener =
-          (booking, message) ->
+          (booking, _) ->
               new TransactionTemplate(other)
                   .executeWithoutResult(
-                      status -> service.jdbc.update("insert into audit values (?)", booking.id));
+                      _ -> service.jdbc.update("insert into audit values (?)", booking.id));
       service.handle(orders());
       assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
     });
@@ -565,7 +565,7 @@ final class SharedTransactionsIT {
     cache.put("count", 0);
     AtomicInteger calls = new AtomicInteger();
     service.steps.listener =
-        (booking, message) -> {
+        (_, _) -> {
           calls.incrementAndGet();
           cache.put("count", Objects.requireNonNull(cache.get("count", Integer.class)) + 1);
         };
@@ -629,7 +629,7 @@ final class SharedTransactionsIT {
     run(service -> {
       service.jdbc.execute("create table audit (id int)");
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             if (booking.id == BAD) {
               throw new Unprocessable("after the commits of other messages");
             }
@@ -656,7 +656,7 @@ final class SharedTransactionsIT {
     shop.property("bowline.listeners.beans.messages-per-transaction", messagesPerTransaction);
     run(service -> {
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             service.append(Integer.toString(booking.id));
             if (booking.id == BAD) {
               service.jdbc.execute("commit");
@@ -673,7 +673,7 @@ final class SharedTransactionsIT {
   void aMessageThatIsPostponedUntilALaterKeyIsHandledStallsNoOther() {
     run(service -> {
       service.steps.listener =
-          (booking, message) -> {
+          (booking, _) -> {
             if (booking.id == 0 && service.numbers("id from booking where id = 11").isEmpty()) {
               throw new Postponed("order 11 is missing");
             }
@@ -693,7 +693,7 @@ final class SharedTransactionsIT {
         session.setAutoCommit(false);
         migration.execute("lock table booking");
         service.steps.listener =
-            (booking, message) -> service.jdbc.execute("set local lock_timeout = '1ms'");
+            (_, _) -> service.jdbc.execute("set local lock_timeout = '1ms'");
         orders().forEach(one -> service.context.getBean(BowlineSender.class).send(one).join());
         service.context.getBean(ListenerRegistry.class).start(GROUP);
 

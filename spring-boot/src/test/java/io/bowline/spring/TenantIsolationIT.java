@@ -83,7 +83,7 @@ final class TenantIsolationIT {
 
     @Bean
     ConsumerCustomizer smallMemory() {
-      return (consumer, listener) -> consumer.maxInMemory(MESSAGES_IN_MEMORY, 1 << 20);
+      return (consumer, _) -> consumer.maxInMemory(MESSAGES_IN_MEMORY, 1 << 20);
     }
 
     @BowlineListener(

@@ -120,7 +120,7 @@ final class UnknownDatabaseTest {
       context
           .getBean(TransactionTemplate.class)
           .executeWithoutResult(
-              status -> context.getBean(TransactionalOutbox.class).append(Message.to(Shop.TOPIC)));
+              _ -> context.getBean(TransactionalOutbox.class).append(Message.to(Shop.TOPIC)));
       Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
     });
   }

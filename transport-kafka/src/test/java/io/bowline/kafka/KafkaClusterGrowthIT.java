@@ -52,7 +52,7 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
       topic.startMember();
       for (int lanes : List.of(4, 8)) {
         BiConsumer<Growth, Duration> meanwhile =
-            (growth, left) -> {
+            (growth, _) -> {
               if (growth.state() == Growth.State.MOVING) {
                 if (cluster.runs(1)) {
                   cluster.kill(1);

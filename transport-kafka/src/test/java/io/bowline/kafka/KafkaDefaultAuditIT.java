@@ -71,7 +71,7 @@ final class KafkaDefaultAuditIT {
       String unwanted = sendToNewTopic(off);
       String sent = sendToNewTopic(usual);
       String read = createTopic(usual);
-      usual.consumer(read, read).start(message -> {});
+      usual.consumer(read, read).start(_ -> {});
 
       Patience.until("both are audited", () -> isAudited(sent) && isAudited(read));
       assertFalse(isAudited(ofLaptop));

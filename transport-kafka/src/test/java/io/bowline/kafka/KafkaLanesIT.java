@@ -94,7 +94,7 @@ final class KafkaLanesIT {
         byte[] value = Arrays.copyOf(one.value(), one.value().length - 1);
         changed
             .computeIfAbsent(
-                new TopicPartition(one.topic(), one.partition()), any -> new ArrayList<>())
+                new TopicPartition(one.topic(), one.partition()), _ -> new ArrayList<>())
             .add(
                 new ConsumerRecord<>(one.topic(), one.partition(), one.offset(), one.key(), value));
       }

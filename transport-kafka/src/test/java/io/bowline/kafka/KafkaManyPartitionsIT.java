@@ -59,7 +59,7 @@ final class KafkaManyPartitionsIT {
               topic.topic(),
               LANES,
               Duration.ZERO,
-              (growth, left) -> {
+              (growth, _) -> {
                 if (growth.state() == Growth.State.MOVING) {
                   awaitMove(producer);
                 }
@@ -88,7 +88,7 @@ final class KafkaManyPartitionsIT {
   }
 
   private List<Integer> numbers(String key) {
-    return handled.computeIfAbsent(key, any -> new CopyOnWriteArrayList<>());
+    return handled.computeIfAbsent(key, _ -> new CopyOnWriteArrayList<>());
   }
 
   /** Returns the number of lanes that received a message. */

@@ -85,7 +85,7 @@ final class KafkaManyTopicsIT {
   @Test
   void theRequestsOfAnAuditDoNotGrowWithItsTopics() throws JMException {
     List<Audited> uses =
-        IntStream.range(0, 8).mapToObj(i -> createTopic(Duration.ofDays(1))).toList();
+        IntStream.range(0, 8).mapToObj(_ -> createTopic(Duration.ofDays(1))).toList();
     for (Audited use : uses) {
       kafka.store(use.topic(), 0, "read", "unread");
       kafka.commit(use.topic(), use.topic(), 1);

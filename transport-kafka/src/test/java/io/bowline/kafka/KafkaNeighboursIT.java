@@ -138,7 +138,7 @@ final class KafkaNeighboursIT {
       kafka.set(topic, "max.message.bytes", "150000");
       Patience.until(
           "the limit applies",
-          () -> probe.send(large).handle((stored, failure) -> failure != null).join());
+          () -> probe.send(large).handle((_, failure) -> failure != null).join());
       long before = kafka.end(topic, 0);
 
       outbox.append(

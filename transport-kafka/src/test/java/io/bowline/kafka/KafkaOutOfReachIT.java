@@ -95,7 +95,7 @@ final class KafkaOutOfReachIT {
   private static boolean findsTopic(Bowline bowline) {
     try {
       return bowline.admin().topics().contains("orders");
-    } catch (TransportException unanswered) {
+    } catch (TransportException _) {
       return false;
     }
   }

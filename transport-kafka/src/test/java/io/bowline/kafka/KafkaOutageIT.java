@@ -62,7 +62,7 @@ final class KafkaOutageIT extends OutageConformance {
     return new ServerFixture(new ExternalServer(cluster.address())) {
       @Override
       public Optional<BrokerFault> topicOutage(String topic) {
-        return outage(topic, any -> true);
+        return outage(topic, _ -> true);
       }
 
       @Override

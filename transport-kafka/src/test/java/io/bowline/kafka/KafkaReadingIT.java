@@ -124,7 +124,7 @@ final class KafkaReadingIT {
     store(0, "a");
     Set<String> done = ConcurrentHashMap.newKeySet();
     ReliableConsumer consumer =
-        new ConsumerBuilder(new Connected(transport, config, opened -> {}), topic, group)
+        new ConsumerBuilder(new Connected(transport, config, _ -> {}), topic, group)
             .start(message -> done.add(message.text()));
     try (KafkaProducer<byte[], byte[]> plain = kafka.producer(Map.of())) {
       PlainKafka.await(() -> done.contains("a"));

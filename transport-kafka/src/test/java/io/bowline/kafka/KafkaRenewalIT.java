@@ -255,7 +255,7 @@ final class KafkaRenewalIT {
     private boolean adminWorks() {
       try {
         return bowline.admin().topics().contains(topic);
-      } catch (TransportException e) {
+      } catch (TransportException _) {
         return false;
       }
     }

@@ -33,7 +33,7 @@ final class KafkaReplayTargetIT {
       bowline.admin().ensure(spec);
       bowline.admin().ensure(TopicSpec.of(other).lanes(1));
       producer.send(Message.to(topic).key("anna")).join();
-      try (ReliableConsumer consumer = bowline.consumer(spec, group).start(refund -> {})) {
+      try (ReliableConsumer consumer = bowline.consumer(spec, group).start(_ -> {})) {
         Patience.until(
             "the group has a position",
             () -> bowline.admin().backlog(topic, consumer.group()).messages() == 0);

@@ -53,7 +53,7 @@ final class KafkaRunsIT {
   }
 
   private List<Message> copies(Message message, int count) {
-    return IntStream.range(0, count).mapToObj(i -> message.id("m" + appended++)).toList();
+    return IntStream.range(0, count).mapToObj(_ -> message.id("m" + appended++)).toList();
   }
 
   private void awaitRows(OutboxRelay relay, int rows) {
@@ -76,7 +76,7 @@ final class KafkaRunsIT {
       }
       awaitRows(relay, 0);
       kafka.set(topic, "max.message.bytes", "150000");
-      PlainKafka.await(() -> probe.send(large).handle((stored, failure) -> failure != null).join());
+      PlainKafka.await(() -> probe.send(large).handle((_, failure) -> failure != null).join());
       long before = kafka.end(topic, 0);
       link().proxy().latency(Duration.ofMillis(150));
 
@@ -151,7 +151,7 @@ final class KafkaRunsIT {
   private void appendNumbers(int count) {
     outbox.append(
         IntStream.range(0, count)
-            .mapToObj(i -> small.id("m" + appended).text("%06d".formatted(appended++)))
+            .mapToObj(_ -> small.id("m" + appended).text("%06d".formatted(appended++)))
             .toList());
   }
 

@@ -20,7 +20,7 @@ final class KafkaSessionIT {
   @Test
   void healthNamesASessionThatTheBrokerDoesNotAllow() {
     try (Bowline bowline = connect("session.timeout.ms=900")) {
-      ReliableConsumer consumer = bowline.consumer(topic, topic).start(message -> {});
+      ReliableConsumer consumer = bowline.consumer(topic, topic).start(_ -> {});
       Patience.until(
           "health names the setting",
           () -> consumer.health().toString().contains("Set session.timeout.ms"),
@@ -35,7 +35,7 @@ final class KafkaSessionIT {
             TransportException.class,
             () -> {
               try (Bowline bowline = connect("session.timeout.ms=10000&group.protocol=consumer")) {
-                bowline.consumer(topic, topic).start(message -> {});
+                bowline.consumer(topic, topic).start(_ -> {});
               }
             });
     assertTrue(refused.toString().contains("session.timeout.ms cannot be set"), refused::toString);

@@ -85,7 +85,7 @@ final class KafkaSlowLinkIT {
                     i -> new Outgoing("m" + i, topic, i % 8, "k", Map.of(), new byte[1 << 10]))
                 .map(transport::send)
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((all, failure) -> failure == null)
+        .handle((_, failure) -> failure == null)
         .join();
   }
 }

@@ -162,7 +162,7 @@ final class KafkaTransportIT {
   void topicsAreListedWithoutKafkasOwn() {
     try (Bowline bowline = Patience.connect(Servers.kafka().address())) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
-      bowline.consumer(topic, topic + "-g").start(message -> {}).close();
+      bowline.consumer(topic, topic + "-g").start(_ -> {}).close();
       List<String> topics = bowline.admin().topics();
       assertTrue(topics.contains(topic), topics::toString);
       assertFalse(topics.contains("__consumer_offsets"), topics::toString);
@@ -212,7 +212,7 @@ final class KafkaTransportIT {
       sends.add(producer.send(Message.to(topic).key("k" + key).text("x")).toCompletableFuture());
     }
     return sends.stream()
-        .map(send -> send.handle((receipt, failure) -> failure == null))
+        .map(send -> send.handle((_, failure) -> failure == null))
         .toList()
         .stream()
         .allMatch(CompletableFuture::join);
@@ -319,7 +319,7 @@ final class KafkaTransportIT {
   }
 
   private static boolean isStored(CompletableFuture<Receipt> send) {
-    return send.handle((receipt, failure) -> failure == null).join();
+    return send.handle((_, failure) -> failure == null).join();
   }
 
   private static Verdict verdict(CompletableFuture<Receipt> send) {

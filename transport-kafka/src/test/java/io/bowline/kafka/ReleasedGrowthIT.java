@@ -39,7 +39,7 @@ final class ReleasedGrowthIT {
     assertEquals(new Growth(1, 2, Growth.State.MOVING), bowline.admin().planGrowth(topic, 2));
     assertEquals(
         new Growth(1, 2, Growth.State.DONE),
-        bowline.admin().grow(topic, 2, Duration.ZERO, (growth, left) -> {}));
+        bowline.admin().grow(topic, 2, Duration.ZERO, (_, _) -> {}));
     ReleasedGrowthWriter.sendToEachKey(bowline, topic, "3");
 
     Map<String, Integer> attempts = new ConcurrentHashMap<>();

@@ -50,7 +50,7 @@ final class StallingReader {
   void run() {
     int last = next.length - 1;
     read(lane -> (int) ((long) messages * lane / last));
-    read(lane -> messages);
+    read(_ -> messages);
     kept.forEach(member.subscription::accept);
   }
 

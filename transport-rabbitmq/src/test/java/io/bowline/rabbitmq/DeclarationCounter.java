@@ -81,8 +81,8 @@ final class DeclarationCounter implements AutoCloseable {
       Socket broker = new Socket(InetAddress.getLoopbackAddress(), brokerPort);
       client.setTcpNoDelay(true);
       broker.setTcpNoDelay(true);
-      var unusedRequests = threads.submit(() -> forwardRequests(client, broker));
-      var unusedAnswers = threads.submit(() -> forwardAnswers(broker, client));
+      var _ = threads.submit(() -> forwardRequests(client, broker));
+      var _ = threads.submit(() -> forwardAnswers(broker, client));
     }
     return true;
   }

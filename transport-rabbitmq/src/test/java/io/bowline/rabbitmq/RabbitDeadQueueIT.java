@@ -108,7 +108,7 @@ final class RabbitDeadQueueIT {
   private static boolean isEnsured(Transport transport, TopicSpec spec) {
     try {
       return transport.admin().ensure(spec).isAsAsked();
-    } catch (TransportException reconnecting) {
+    } catch (TransportException _) {
       return false;
     }
   }

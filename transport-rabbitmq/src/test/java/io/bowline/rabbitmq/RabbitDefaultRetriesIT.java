@@ -76,7 +76,7 @@ final class RabbitDefaultRetriesIT {
       Bowline bowline, TopicSpec topic, AtomicInteger calls) {
     return bowline
         .consumer(topic, "g")
-        .start(order -> {
+        .start(_ -> {
           calls.incrementAndGet();
           throw new ConnectException("on purpose");
         });

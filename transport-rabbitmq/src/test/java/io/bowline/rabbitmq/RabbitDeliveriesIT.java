@@ -89,8 +89,8 @@ class RabbitDeliveriesIT {
       plain.basicQos(3);
       plain.basicConsume(
           RabbitNames.queue(dead, "g.replay", 0),
-          (consumer, letter) -> fetched.incrementAndGet(),
-          consumer -> {});
+          (_, _) -> fetched.incrementAndGet(),
+          _ -> {});
       Patience.until("three are fetched", () -> fetched.get() == 3);
     }
     for (int limit : List.of(3, count)) {
@@ -158,7 +158,7 @@ class RabbitDeliveriesIT {
     ReliableConsumer consumer =
         consumer()
             .concurrency(40)
-            .startAsync(message -> {
+            .startAsync(_ -> {
               calls.incrementAndGet();
               return work;
             });
@@ -193,8 +193,8 @@ class RabbitDeliveriesIT {
   @Test
   void aLaneIsFinishedBeforeItGoesToAnotherMember() {
     env.ensure(2);
-    send(0, 8, i -> "a");
-    send(1, 8, i -> "b");
+    send(0, 8, _ -> "a");
+    send(1, 8, _ -> "b");
     List<Integer> attempts = new CopyOnWriteArrayList<>();
     ReliableConsumer first =
         consumer()
@@ -233,7 +233,7 @@ class RabbitDeliveriesIT {
   @Test
   void messagesOutOfTurnWaitForOneFarBehindThem() {
     env.ensure(1);
-    send(0, 200, i -> "k");
+    send(0, 200, _ -> "k");
     ReliableConsumer consumer =
         consumer()
             .start(message -> {
@@ -265,7 +265,7 @@ class RabbitDeliveriesIT {
   void aLaneKeepsItsOrderWhenAMemberWithAGrownPrefetchIsFollowedByOneThatCrashesAtOnce()
       throws IOException {
     env.ensure(1);
-    send(0, 300, i -> "k");
+    send(0, 300, _ -> "k");
     try (Subscription grown = subscribe(env.transport(), new Diary())) {
       take(grown, 100);
     }
@@ -280,7 +280,7 @@ class RabbitDeliveriesIT {
   @Test
   void aLaneKeepsItsOrderWhenMoreWasReturnedThanItsPrefetchAllows() throws IOException {
     env.ensure(1);
-    send(0, 150, i -> "k");
+    send(0, 150, _ -> "k");
     try (Subscription grown = subscribe(env.transport(), new Diary())) {
       take(grown, 150);
     }
@@ -336,7 +336,7 @@ class RabbitDeliveriesIT {
   void dropsByAPolicyAtACloseAreReportedWithoutTheManagementApi() {
     limitByPolicy(1);
     env.ensure(1);
-    send(0, 3, i -> "k");
+    send(0, 3, _ -> "k");
     Transport blind = env.open(Patience.config(env.server().address().split("[?]", -1)[0]));
     Diary diary = new Diary();
     for (int round = 0; round < 2; round++) {
@@ -355,7 +355,7 @@ class RabbitDeliveriesIT {
   void aBacklogDoesNotHideTheDropsAtAClose() {
     limitByPolicy(1);
     env.ensure(1);
-    send(0, 3, i -> "k");
+    send(0, 3, _ -> "k");
     String address = env.server().address().split("[?]", -1)[0] + "?prefetch=3";
     Transport blind = env.open(Patience.config(address));
     Diary diary = new Diary();
@@ -364,7 +364,7 @@ class RabbitDeliveriesIT {
       try (Subscription member = subscribe(blind, diary)) {
         take(member, 3);
         if (round == 1) {
-          send(0, 10, i -> "k");
+          send(0, 10, _ -> "k");
           Patience.until("the prefetch is full", () -> backlog() == 10, this::backlog);
         }
       }
@@ -375,7 +375,7 @@ class RabbitDeliveriesIT {
   @Test
   void dropsByADeclaredLimitAreReported() throws IOException {
     declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
-    send(0, 1, i -> "k");
+    send(0, 1, _ -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(3));
   }
 
@@ -383,7 +383,7 @@ class RabbitDeliveriesIT {
   @Test
   void theLastDeliveryAndItsDropAreRecognisedAfterAnotherClientsNack() throws IOException {
     declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
-    send(0, 1, i -> "k");
+    send(0, 1, _ -> "k");
     Channel other = env.plainChannel();
     other.basicNack(other.basicGet(queue(0), false).getEnvelope().getDeliveryTag(), false, true);
     Patience.until("it is back", () -> backlog() == 1);
@@ -397,7 +397,7 @@ class RabbitDeliveriesIT {
     }
 
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), losses(diary));
-    send(0, 1, i -> "k");
+    send(0, 1, _ -> "k");
     try (Subscription member = env.subscribe(diary)) {
       assertEquals(1, RabbitEnvironment.next(member).attempt(), "the dropped one came back");
     }
@@ -409,7 +409,7 @@ class RabbitDeliveriesIT {
     Object version = env.plain().getConnection().getServerProperties().get("version");
     Assumptions.assumeFalse(String.valueOf(version).startsWith("3."));
     declare(Map.of("x-queue-type", "quorum"));
-    send(0, 1, i -> "k");
+    send(0, 1, _ -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(21));
   }
 
@@ -419,7 +419,7 @@ class RabbitDeliveriesIT {
     limitByPolicy(1);
     declare(Map.of("x-queue-type", "quorum"));
     Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(queue(0)));
-    send(0, 1, i -> "k");
+    send(0, 1, _ -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(2));
   }
 
@@ -459,7 +459,7 @@ class RabbitDeliveriesIT {
   void discardsThatEndEarlyUnderAPolicyKeepTheOtherLetters() {
     limitByPolicy(1);
     ensureDeadLetters();
-    send(1, 3, i -> "k");
+    send(1, 3, _ -> "k");
     Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(replayQueue(0)));
     for (int run = 0; run < 6; run++) {
       assertEquals(1, replay(bowline).limit(1).discard(Patience.limit()).discarded());
@@ -506,7 +506,7 @@ class RabbitDeliveriesIT {
   /** Makes the topic one of dead letters, with three in the second of two lanes. */
   private void ensureDeadLetters() {
     bowline.admin().ensure(TopicSpec.of(env.topic()).lanes(2).groups("g.replay"));
-    send(1, 3, i -> "k");
+    send(1, 3, _ -> "k");
   }
 
   private ReplayBuilder replay(Bowline connected) {
@@ -651,7 +651,7 @@ class RabbitDeliveriesIT {
     Channel doomed = env.plainChannel();
     AtomicInteger arrived = new AtomicInteger();
     doomed.basicQos(prefetch);
-    doomed.basicConsume(queue(0), false, (tag, message) -> arrived.incrementAndGet(), tag -> {});
+    doomed.basicConsume(queue(0), false, (_, _) -> arrived.incrementAndGet(), _ -> {});
     Patience.until("its prefetch is used up", () -> arrived.get() == prefetch);
     doomed.abort();
   }

@@ -121,7 +121,7 @@ final class RabbitMovedTagsIT {
     ReliableConsumer failing =
         group()
             .deadLetters(dead)
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("not yet");
             });
     awaitMessages(letters, 4);
@@ -151,7 +151,7 @@ final class RabbitMovedTagsIT {
     ReliableConsumer failing =
         bowline
             .consumer(spec, "own")
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("not yet");
             });
     awaitMessages(RabbitNames.queue(dead, "own.replay", 0), 1);
@@ -186,9 +186,9 @@ final class RabbitMovedTagsIT {
     shovel.basicConsume(
         from,
         true,
-        (consumer, message) ->
+        (_, message) ->
             shovel.basicPublish(exchange, key, message.getProperties(), message.getBody()),
-        consumer -> {});
+        _ -> {});
     awaitMessages(queue, count);
   }
 

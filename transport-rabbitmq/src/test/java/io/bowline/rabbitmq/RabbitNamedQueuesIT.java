@@ -129,9 +129,9 @@ final class RabbitNamedQueuesIT {
     declareOldQueueOnAnExchange();
     try (CapturedLog log = CapturedLog.begin();
         Bowline bowline = Patience.connect(env.server().address())) {
-      bowline.consumer(topic, "g").start(message -> {}).close();
-      bowline.consumer(topic, "g").start(message -> {}).close();
-      bowline.consumer(topic, "newest").fromNewest().start(message -> {}).close();
+      bowline.consumer(topic, "g").start(_ -> {}).close();
+      bowline.consumer(topic, "g").start(_ -> {}).close();
+      bowline.consumer(topic, "newest").fromNewest().start(_ -> {}).close();
 
       List<String> warnings =
           log.with(topic).stream().filter(line -> line.startsWith("WARN")).toList();
@@ -338,7 +338,7 @@ final class RabbitNamedQueuesIT {
       bowline
           .consumer(topic, "g")
           .deadLetters(dead)
-          .start(message -> {
+          .start(_ -> {
             throw new Unprocessable("not yet");
           });
       env.plain().basicPublish(topic, "order.paid", null, new byte[1]);
@@ -365,7 +365,7 @@ final class RabbitNamedQueuesIT {
     bowline.admin().useQueue(queue, "g", queue);
     return bowline
         .consumer(queue, "g")
-        .rejectOn(failure -> true)
+        .rejectOn(_ -> true)
         .start(message -> {
           seen.accept(message);
           throw new Unprocessable("never");
@@ -382,7 +382,7 @@ final class RabbitNamedQueuesIT {
     env.plain().basicPublish("", queue, properties, "bad".getBytes(UTF_8));
     try (CapturedLog log = CapturedLog.begin();
         Bowline bowline = Patience.connect(Servers.rabbitmq().address())) {
-      ReliableConsumer first = rejecting(bowline, message -> {});
+      ReliableConsumer first = rejecting(bowline, _ -> {});
       Patience.until(
           "it has failed",
           () ->
@@ -392,7 +392,7 @@ final class RabbitNamedQueuesIT {
       assertEquals(1, log.with("dead letters to the dead-letter exchange of its queue").size());
       first.close();
       env.plain().queueBind(dead, dead, queue);
-      ReliableConsumer second = rejecting(bowline, message -> {});
+      ReliableConsumer second = rejecting(bowline, _ -> {});
       Patience.until("it is dead", () -> !log.with("was dead-lettered").isEmpty());
       second.close();
     }
@@ -441,7 +441,7 @@ final class RabbitNamedQueuesIT {
       bowline
           .consumer(queue, "g")
           .orderAsReceived()
-          .rejectOn(failure -> true)
+          .rejectOn(_ -> true)
           .start(message -> {
             called.add(message.text());
             if (message.text().equals("bad")) {

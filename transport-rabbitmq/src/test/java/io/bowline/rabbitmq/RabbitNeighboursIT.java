@@ -243,8 +243,8 @@ final class RabbitNeighboursIT {
         .basicConsume(
             RabbitNames.queue(topic, "g", 4),
             true,
-            (tag, delivery) -> read.add(delivery.getProperties().getMessageId()),
-            tag -> {});
+            (_, delivery) -> read.add(delivery.getProperties().getMessageId()),
+            _ -> {});
     Patience.until("the lane is read", () -> read.size() >= sent.size());
     assertEquals(sent, read);
   }

@@ -148,8 +148,8 @@ final class RabbitReceivingIT {
       doomed.basicConsume(
           RabbitNames.queue(env.topic(), "g", 0),
           false,
-          (tag, message) -> arrived.complete(tag),
-          tag -> {});
+          (tag, _) -> arrived.complete(tag),
+          _ -> {});
       arrived.orTimeout(Patience.limit().toSeconds(), SECONDS).join();
       doomed.abort();
     }
@@ -348,13 +348,13 @@ final class RabbitReceivingIT {
       Supplier<List<String>> warnings =
           () -> log.with(topic).stream().filter(line -> line.startsWith("WARN")).toList();
       bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups("named"));
-      bowline.consumer(topic, "named").start(message -> {}).close();
-      bowline.consumer(topic, "newest").fromNewest().start(message -> {}).close();
+      bowline.consumer(topic, "named").start(_ -> {}).close();
+      bowline.consumer(topic, "newest").fromNewest().start(_ -> {}).close();
       assertEquals(List.of(), warnings.get());
 
-      bowline.consumer(topic, "named").fromNewest().start(message -> {}).close();
-      bowline.consumer(topic, "late").start(message -> {}).close();
-      bowline.consumer(topic, "late").start(message -> {}).close();
+      bowline.consumer(topic, "named").fromNewest().start(_ -> {}).close();
+      bowline.consumer(topic, "late").start(_ -> {}).close();
+      bowline.consumer(topic, "late").start(_ -> {}).close();
       bowline.admin().ensure(TopicSpec.of(topic + "-unread").lanes(1));
       assertLinesMatch(
           List.of(

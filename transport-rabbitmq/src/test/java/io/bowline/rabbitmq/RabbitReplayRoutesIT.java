@@ -168,7 +168,7 @@ final class RabbitReplayRoutesIT {
         bowline
             .consumer(exchange, "billing")
             .deadLetters(dead)
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("not yet");
             });
     Patience.until(

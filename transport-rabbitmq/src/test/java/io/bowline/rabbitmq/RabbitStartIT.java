@@ -81,7 +81,7 @@ final class RabbitStartIT {
           Set.of(topic, dead),
           () -> {
             deleteQueue(RabbitNames.queue(dead, TopicSpec.replayGroup("g"), 0));
-            service.consumer(spec, "g").start(message -> {}).close();
+            service.consumer(spec, "g").start(_ -> {}).close();
           });
       assertEquals(1, service.admin().backlog(dead, TopicSpec.replayGroup("g")).lanes().size());
     }

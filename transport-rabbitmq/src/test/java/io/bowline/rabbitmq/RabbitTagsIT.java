@@ -112,7 +112,7 @@ final class RabbitTagsIT {
     String orders = plainQueue("order.*");
     Message untagged = Message.to(exchange).key("forgetful");
     ReliableProducer once = bowline.producer("once").retry(Retry.attempts(1)).open();
-    String said = String.valueOf(once.send(untagged).handle((receipt, e) -> e).join());
+    String said = String.valueOf(once.send(untagged).handle((_, e) -> e).join());
     assertTrue(said.contains("set one with Message.tag"), said);
 
     CompletableFuture<?> waiting = producer.send(untagged);
@@ -123,14 +123,14 @@ final class RabbitTagsIT {
     assertEquals(List.of(), send("order.created", "order.paid").unconfirmed());
 
     Patience.until("the untagged one has ended", waiting::isDone);
-    said = String.valueOf(waiting.handle((receipt, e) -> e).join());
+    said = String.valueOf(waiting.handle((_, e) -> e).join());
     assertTrue(said.contains("REJECTED") && said.contains("it has no tag"), said);
     assertEquals(List.of("order.created", "order.paid"), routingKeys(orders));
   }
 
   private void assertRejected(String reason, String tag) {
     Throwable failure =
-        producer.send(Message.to(exchange).key("k").tag(tag)).handle((receipt, e) -> e).join();
+        producer.send(Message.to(exchange).key("k").tag(tag)).handle((_, e) -> e).join();
     assertEquals(Outcome.REJECTED, ((SendException) failure).outcome());
     assertTrue(String.valueOf(failure.getMessage()).contains(reason), failure.getMessage());
   }
@@ -187,7 +187,7 @@ final class RabbitTagsIT {
         group()
             .tags("user.*")
             .deadLetters(dead)
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("not yet");
             });
     assertEquals(List.of(), send("user.new").unconfirmed());

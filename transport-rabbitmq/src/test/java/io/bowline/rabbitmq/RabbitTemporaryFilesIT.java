@@ -30,7 +30,7 @@ final class RabbitTemporaryFilesIT {
 
     private static String tryStart(String address, String topic) {
       try (Bowline bowline = Patience.connect(address)) {
-        bowline.consumer(topic, "g").start(message -> {}).close();
+        bowline.consumer(topic, "g").start(_ -> {}).close();
         return "started";
       } catch (TransportException failure) {
         return failure.verdict() + " " + failure.getMessage();

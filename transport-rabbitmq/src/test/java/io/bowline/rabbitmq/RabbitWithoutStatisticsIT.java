@@ -156,8 +156,8 @@ final class RabbitWithoutStatisticsIT {
   void theFirstGroupOfATopicIsNotWarnedOfEarlierMessages() {
     bowline.admin().ensure(TopicSpec.of("joined").lanes(1));
     try (CapturedLog log = CapturedLog.begin()) {
-      bowline.consumer("joined", "first").start(message -> {}).close();
-      bowline.consumer("joined", "second").start(message -> {}).close();
+      bowline.consumer("joined", "first").start(_ -> {}).close();
+      bowline.consumer("joined", "second").start(_ -> {}).close();
       assertLinesMatch(
           List.of(".*Group second .*"), log.with("added to the existing topic joined"));
     }

@@ -74,11 +74,11 @@ public final class SentLedger {
     plain.basicConsume(
         queue,
         true,
-        (tag, delivery) -> {
+        (_, delivery) -> {
           stored.add(delivery.getProperties().getMessageId());
           read.incrementAndGet();
         },
-        tag -> {});
+        _ -> {});
     Patience.until("the queue is read", () -> read.get() >= count);
     for (Map.Entry<String, CompletableFuture<Receipt>> each : sends.entrySet()) {
       check(each.getKey(), each.getValue(), stored);

@@ -104,7 +104,7 @@ final class ClassicMigrationIT {
     Queue<String> byBowline = new ConcurrentLinkedQueue<>();
     Queue<String> byClassic = new ConcurrentLinkedQueue<>();
 
-    try (var consumer =
+    try (var _ =
         slowlyRetryingConsumer()
             .retryStore(store, Duration.ofSeconds(1))
             .start(message -> {
@@ -126,7 +126,7 @@ final class ClassicMigrationIT {
     }
 
     assertEquals(1, stored.summary().keys(), "Keys that wait in the store, without a backlog");
-    try (var draining =
+    try (var _ =
         slowlyRetryingConsumer()
             .drainRetryStore(store)
             .start(message -> byBowline.add(message.text()))) {
@@ -136,7 +136,7 @@ final class ClassicMigrationIT {
 
     classic.group(group, false, 16);
     classic.topic(topic, "NORMAL");
-    try (var consumer = pair.startOldConsumer(byClassic::add)) {
+    try (var _ = pair.startOldConsumer(byClassic::add)) {
       for (String order : orders(20, 40)) {
         pair.sendByOldProducer(keyOf(order), order);
       }
@@ -205,12 +205,12 @@ final class ClassicMigrationIT {
             handled.addAll(messages);
           };
       MessageListenerOrderly inOrder =
-          (messages, context) -> {
+          (messages, _) -> {
             all.accept(messages);
             return ConsumeOrderlyStatus.SUCCESS;
           };
       MessageListenerConcurrently concurrently =
-          (messages, context) -> {
+          (messages, _) -> {
             all.accept(messages);
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
           };

@@ -79,11 +79,11 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private final Server server;
   private final List<SendMessageRequest> sends = new CopyOnWriteArrayList<>();
   private volatile Function<SendMessageRequest, Optional<Code>> answer =
-      request -> Optional.of(Code.OK);
+      _ -> Optional.of(Code.OK);
   private volatile Code receiveAnswer = Code.MESSAGE_NOT_FOUND;
   private final AtomicReference<List<String>> undelivered = new AtomicReference<>(List.of());
   private final List<AckMessageRequest> acknowledgements = new CopyOnWriteArrayList<>();
-  private volatile Function<String, Optional<Code>> ackAnswer = handle -> Optional.of(Code.OK);
+  private volatile Function<String, Optional<Code>> ackAnswer = _ -> Optional.of(Code.OK);
   private final Set<String> renewedHandles = ConcurrentHashMap.newKeySet();
   private final Set<String> returnedHandles = ConcurrentHashMap.newKeySet();
   private volatile String unansweredRenewalHandle = "";
@@ -97,7 +97,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private volatile List<String> masters = List.of("broker-a");
   private volatile String idleMaster = "";
   private volatile String accessKey = "";
-  private volatile Predicate<String> namespaces = any -> true;
+  private volatile Predicate<String> namespaces = _ -> true;
   private volatile Map<String, StatusRuntimeException> failing = Map.of();
   private volatile boolean findsNoTopic;
   private volatile UnaryOperator<Endpoints> routedTo = asked -> asked;
@@ -163,7 +163,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   public void routesTo(String ip, int port) {
     Endpoints.Builder master = Endpoints.newBuilder().setScheme(AddressScheme.IPv4);
     master.addAddressesBuilder().setHost(ip).setPort(port);
-    routedTo = asked -> master.build();
+    routedTo = _ -> master.build();
   }
 
   public int sessions() {

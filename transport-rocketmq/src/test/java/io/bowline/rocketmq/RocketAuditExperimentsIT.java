@@ -148,7 +148,7 @@ final class RocketAuditExperimentsIT {
                 group,
                 "transient-store-pool",
                 "transientStorePoolEnable=true",
-                (broker, limit) -> losesInACrash(broker)),
+                (broker, _) -> losesInACrash(broker)),
             harmful(group, "retention", "fileReservedTime=0", this::deletesUnread),
             dynamicTest(
                 "retention: a disk above its limit",

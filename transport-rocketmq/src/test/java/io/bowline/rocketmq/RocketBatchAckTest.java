@@ -115,7 +115,7 @@ final class RocketBatchAckTest {
   void aRequestThatFailsIsRepeatedForAllItsMessages() {
     AtomicBoolean first = new AtomicBoolean(true);
     fake.answersAcknowledgements(
-        handle -> first.getAndSet(false) ? Optional.empty() : Optional.of(Code.OK));
+        _ -> first.getAndSet(false) ? Optional.empty() : Optional.of(Code.OK));
     accept(0, 1, 2, 3);
     List<String> repeated =
         requestedInAll(2).stream().skip(1).flatMap(List::stream).sorted().toList();

@@ -175,7 +175,7 @@ final class RocketBrokerGroup implements AutoCloseable {
     new Random(1).nextBytes(body); // so that compression does not shrink it
     Outgoing message =
         new Outgoing(UUID.randomUUID().toString(), topic, lane, "key" + lane, Map.of(), body);
-    return transport.send(message).handle((receipt, failure) -> failure == null).join();
+    return transport.send(message).handle((_, failure) -> failure == null).join();
   }
 
   void awaitConfirm() {

@@ -101,6 +101,6 @@ final class RocketBrokersIT {
 
   private boolean isStored(int lane) {
     Outgoing message = new Outgoing("id", "orders", lane, "k", Map.of(), "hello".getBytes(UTF_8));
-    return transport.send(message).handle((receipt, failure) -> failure == null).join();
+    return transport.send(message).handle((_, failure) -> failure == null).join();
   }
 }

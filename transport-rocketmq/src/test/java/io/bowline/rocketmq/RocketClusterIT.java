@@ -90,7 +90,7 @@ final class RocketClusterIT {
         .start(message -> {
           String[] parts = message.text().split(" ", -1);
           handled
-              .computeIfAbsent(parts[0], key -> new CopyOnWriteArrayList<>())
+              .computeIfAbsent(parts[0], _ -> new CopyOnWriteArrayList<>())
               .add(Integer.valueOf(parts[1]));
         });
   }

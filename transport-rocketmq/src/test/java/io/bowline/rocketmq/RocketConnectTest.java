@@ -68,9 +68,9 @@ final class RocketConnectTest {
         TransportException refused =
             assertThrows(
                 TransportException.class,
-                () -> undecided.consumer("orders", "billing").start(message -> {}));
+                () -> undecided.consumer("orders", "billing").start(_ -> {}));
         assertTrue(refused.toString().contains("namesrv=none"), refused::toString);
-        decided.consumer("orders", "billing").start(message -> {}).close();
+        decided.consumer("orders", "billing").start(_ -> {}).close();
       }
     }
   }

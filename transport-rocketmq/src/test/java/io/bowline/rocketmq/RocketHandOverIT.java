@@ -124,7 +124,7 @@ final class RocketHandOverIT {
             .consumer(topic, topic)
             .retry(Retry.forever())
             .circuitBreaker(CircuitBreaker.after(2).on(IllegalStateException.class))
-            .start(message -> {
+            .start(_ -> {
               throw new IllegalStateException("The dependency is down");
             });
     Patience.until(
@@ -140,7 +140,7 @@ final class RocketHandOverIT {
   @Test
   void healthNamesALeaseThatTheProxyDoesNotAllow() {
     try (Bowline hasty = connect("invisible=500ms")) {
-      ReliableConsumer consumer = hasty.consumer(topic, topic).start(message -> {});
+      ReliableConsumer consumer = hasty.consumer(topic, topic).start(_ -> {});
       Patience.until(
           "health names the setting",
           () -> consumer.health().toString().contains("does not allow invisible=500ms"),
@@ -171,7 +171,7 @@ final class RocketHandOverIT {
 
   private void record(Received message) {
     handledByKey
-        .computeIfAbsent(message.key().orElseThrow(), any -> new CopyOnWriteArrayList<>())
+        .computeIfAbsent(message.key().orElseThrow(), _ -> new CopyOnWriteArrayList<>())
         .add(message.text());
   }
 

@@ -118,7 +118,7 @@ final class RocketLanesIT {
     try (Subscription member = subscribe(transport, 32_000)) {
       assertEquals(LANES, TransportCapabilityLookup.lanePausing(member).laneCount());
       send(LANES, i -> i, 1);
-      acceptUntil(member, lane -> 100, () -> got.size() == LANES);
+      acceptUntil(member, _ -> 100, () -> got.size() == LANES);
       String held = queue(got.stream().filter(each -> each.lane() == 0).findAny().orElseThrow());
       Set<Integer> elsewhere =
           lanes(got.stream().filter(each -> !queue(each).equals(held)).toList());
@@ -126,7 +126,7 @@ final class RocketLanesIT {
       assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
       got.clear();
 
-      send(100, i -> 0, 1);
+      send(100, _ -> 0, 1);
       send(LANES - 1, i -> i + 1, 1);
       acceptUntil(
           member,
@@ -144,7 +144,7 @@ final class RocketLanesIT {
           Optional.empty(),
           TransportCapabilityLookup.lanePausing(member).laneLimit(elsewhere.iterator().next()));
 
-      acceptUntil(member, lane -> 100, () -> got.size() == 100 + LANES - 1);
+      acceptUntil(member, _ -> 100, () -> got.size() == 100 + LANES - 1);
       List<Long> offsets =
           got.stream()
               .filter(each -> each.lane() == 0)
@@ -158,12 +158,12 @@ final class RocketLanesIT {
   @Test
   void healthNamesTheKeyThatHoldsUpAQueue() throws Exception {
     create(true);
-    send(1, i -> 5, 1);
+    send(1, _ -> 5, 1);
     try (Bowline bowline = Patience.connect(ADDRESS);
         ReliableConsumer consumer =
             bowline
                 .consumer(topic, group)
-                .start(message -> {
+                .start(_ -> {
                   throw new Postponed("the account is locked");
                 })) {
       Patience.until(
@@ -179,13 +179,13 @@ final class RocketLanesIT {
   void inAnUnorderedGroupAllOtherLanesPassALaneWithoutRoom() throws Exception {
     create(false);
     try (Subscription member = subscribe(transport, 100)) {
-      send(400, i -> 0, 1);
+      send(400, _ -> 0, 1);
       send(LANES - 1, i -> i + 1, 1);
       acceptUntil(member, RocketLanesIT::allButFirst, () -> got.size() >= LANES - 1);
       assertEquals(IntStream.range(1, LANES).boxed().collect(Collectors.toSet()), lanes(got));
       assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
 
-      acceptUntil(member, lane -> 100, () -> got.size() == 400 + LANES - 1);
+      acceptUntil(member, _ -> 100, () -> got.size() == 400 + LANES - 1);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));
     }
   }
@@ -196,7 +196,7 @@ final class RocketLanesIT {
     create(false);
     try (Transport brief = open("15s");
         Subscription member = subscribe(brief, 32_000)) {
-      send(2_100, i -> 0, 1);
+      send(2_100, _ -> 0, 1);
       acceptUntil(
           member,
           RocketLanesIT::allButFirst,
@@ -208,7 +208,7 @@ final class RocketLanesIT {
               .contains("2,000 RocketMQ leases"));
       try (Subscription other = subscribe(transport, 32_000)) {
         acceptUntil(
-            other, lane -> 100, () -> member.poll(0, Duration.ZERO).isEmpty() && got.size() >= 100);
+            other, _ -> 100, () -> member.poll(0, Duration.ZERO).isEmpty() && got.size() >= 100);
       }
     }
   }
@@ -218,7 +218,7 @@ final class RocketLanesIT {
   void messagesWaitingForALaneAreBoundedInBytes() throws Exception {
     create(false);
     try (Subscription member = subscribe(transport, 32_000)) {
-      send(40, i -> 0, 1 << 20);
+      send(40, _ -> 0, 1 << 20);
       acceptUntil(
           member,
           RocketLanesIT::allButFirst,
@@ -228,7 +228,7 @@ final class RocketLanesIT {
               .laneLimit(0)
               .orElseThrow()
               .contains("32 MiB"));
-      acceptUntil(member, lane -> 100, () -> got.size() == 40);
+      acceptUntil(member, _ -> 100, () -> got.size() == 40);
       assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
     }
   }
@@ -240,7 +240,7 @@ final class RocketLanesIT {
         .send(new Outgoing("id", topic, 0, "key", Map.of("name", "value"), "body".getBytes(UTF_8)))
         .join();
     try (Subscription member = subscribe(transport, 10)) {
-      acceptUntil(member, lane -> 100, () -> !got.isEmpty());
+      acceptUntil(member, _ -> 100, () -> !got.isEmpty());
       assertEquals("keynamevaluebody".length(), got.getFirst().size());
     }
   }

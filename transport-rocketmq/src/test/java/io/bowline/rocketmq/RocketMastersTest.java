@@ -66,7 +66,7 @@ final class RocketMastersTest {
 
   private static boolean isConfirmed(Transport by, int lane) {
     return by.send(new Outgoing("id", "topic", lane, "k", Map.of(), new byte[1]))
-        .handle((receipt, failure) -> failure == null)
+        .handle((_, failure) -> failure == null)
         .join();
   }
 

@@ -34,7 +34,7 @@ final class RocketNamespacesIT {
     try (Bowline plain = connect("");
         Bowline staging = connect("&namespace=staging")) {
       plain.admin().ensure(spec);
-      Executable start = () -> staging.consumer(spec, topic + "-work").start(got -> {});
+      Executable start = () -> staging.consumer(spec, topic + "-work").start(_ -> {});
       Executable send = () -> staging.producer("shop").open().send(Message.to(topic)).join();
 
       for (Executable use : List.of(start, send)) {

@@ -21,7 +21,7 @@ final class RocketNamespacesTest {
           Bowline.at("rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none&namespace=live")
               .connectTimeout(Patience.connect())
               .connect()) {
-        Health health = bowline.consumer("orders", "billing").start(message -> {}).health();
+        Health health = bowline.consumer("orders", "billing").start(_ -> {}).health();
         fake.holdsReceivesOf("");
         assertEquals(List.of(), health.reasons());
       }

@@ -56,7 +56,7 @@ final class RocketOutageIT extends OutageConformance {
   private static boolean refuses(Transport transport, String topic) {
     return transport
         .send(new Outgoing("probe", topic, 0, null, Map.of(), new byte[1]))
-        .handle((receipt, failure) -> String.valueOf(failure).contains("writable"))
+        .handle((_, failure) -> String.valueOf(failure).contains("writable"))
         .join();
   }
 

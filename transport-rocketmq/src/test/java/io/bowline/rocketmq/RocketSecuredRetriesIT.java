@@ -171,7 +171,7 @@ final class RocketSecuredRetriesIT {
 
     try (Transport service = openWith("Sub", "Group:" + group);
         Subscription member = service.subscribe(spec, losses)) {
-      Reading.receive(member, any -> isWarned("may have deleted up to " + MANY + " retries"));
+      Reading.receive(member, _ -> isWarned("may have deleted up to " + MANY + " retries"));
     }
   }
 

@@ -127,10 +127,10 @@ final class RocketSendsTest {
     "ILLEGAL_TOPIC, REFUSED"
   })
   void oneSendIsOneRequestWhateverTheAnswer(Code code, Verdict verdict) {
-    fake.answers(request -> Optional.of(code));
+    fake.answers(_ -> Optional.of(code));
     try (Transport transport = open(PATIENCE)) {
       assertEquals(verdict, failure(transport.send(message("k", "text"))));
-      fake.answers(request -> Optional.of(Code.OK));
+      fake.answers(_ -> Optional.of(Code.OK));
       transport.send(message("k", "later")).join();
     }
     assertEquals(2, fake.sends().size(), "the client tried again by itself");
@@ -138,7 +138,7 @@ final class RocketSendsTest {
 
   @Test
   void tooManyRequestsBlockForAMoment() {
-    fake.answers(request -> Optional.of(Code.TOO_MANY_REQUESTS));
+    fake.answers(_ -> Optional.of(Code.TOO_MANY_REQUESTS));
     try (Transport transport = open(PATIENCE)) {
       assertEquals(Verdict.NOT_STORED, failure(transport.send(message("k", "text"))));
       reported.await("blocked by too many requests");
@@ -171,7 +171,7 @@ final class RocketSendsTest {
   void aCutSendIsUnknownAtOnceAndTheNextIsConfirmed() {
     try (Transport transport = open(PATIENCE.multipliedBy(3))) {
       transport.send(message("k", "before")).join();
-      fake.answers(request -> Optional.empty());
+      fake.answers(_ -> Optional.empty());
       List<CompletableFuture<Receipt>> sends = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         sends.add(transport.send(message("k" + i, "cut" + i)));
@@ -180,7 +180,7 @@ final class RocketSendsTest {
       way.cutAll();
       Patience.until("all sends ended", () -> sends.stream().allMatch(CompletableFuture::isDone));
       sends.forEach(each -> assertEquals(Verdict.UNKNOWN, failure(each)));
-      fake.answers(request -> Optional.of(Code.OK));
+      fake.answers(_ -> Optional.of(Code.OK));
       reported.await("lost sending");
       sentAgain(transport);
       reported.await("restored sending");
@@ -199,7 +199,7 @@ final class RocketSendsTest {
         () ->
             transport
                 .send(message("k", "again"))
-                .handle((receipt, failure) -> failure == null)
+                .handle((_, failure) -> failure == null)
                 .join());
   }
 
@@ -239,7 +239,7 @@ final class RocketSendsTest {
   void aLaneWithoutAnswersTimesOutAloneAndReplacesNoClient() {
     fake.answers(request ->
         Optional.of(Code.OK)
-            .filter(ok -> !request.getMessages(0).getTopic().getName().equals("dead")));
+            .filter(_ -> !request.getMessages(0).getTopic().getName().equals("dead")));
     try (Transport transport = open(Duration.ofSeconds(6))) {
       transport.send(message("k", "before")).join();
       long connections = way.connections();
@@ -274,7 +274,7 @@ final class RocketSendsTest {
 
   @Test
   void sendReturnsThoughTheProxyDoesNot() {
-    fake.answers(request -> Optional.empty());
+    fake.answers(_ -> Optional.empty());
     try (Transport transport = open(Duration.ofSeconds(5))) {
       List<CompletableFuture<Receipt>> sends = new ArrayList<>();
       int open = 0;
@@ -284,7 +284,7 @@ final class RocketSendsTest {
         sends.add(send);
       }
       assertTrue(open > 900, "calls that returned before their send ended: " + open);
-      sends.forEach(each -> assertFalse(each.handle((done, failure) -> failure == null).join()));
+      sends.forEach(each -> assertFalse(each.handle((_, failure) -> failure == null).join()));
     }
     // A key's next one begins when the time of its first is over, and its own not quite.
     assertTrue(fake.sends().size() < 500, "one at a time of each key: " + fake.sends().size());
@@ -293,10 +293,10 @@ final class RocketSendsTest {
   @Test
   void sendsOfAKeyAreUnderWayOneAtATime() throws Exception {
     CountDownLatch go = new CountDownLatch(1);
-    fake.answers(request -> {
+    fake.answers(_ -> {
       try {
         go.await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
       return Optional.of(Code.OK);

@@ -37,7 +37,7 @@ final class RocketSpellingsIT {
     try (Bowline bowline = Patience.connect(Servers.rocketmq().address() + "&await=1s")) {
       bowline.admin().ensure(topic);
       try (ReliableProducer shop = bowline.producer("shop").open();
-          ReliableConsumer billing =
+          ReliableConsumer _ =
               bowline
                   .consumer(topic, group)
                   .start(order -> {

@@ -43,7 +43,7 @@ final class RocketStartIT {
             .map(spec ->
                 new TopicTask(
                     Set.of(spec.topic(), spec.deadLetters().orElseThrow()),
-                    (batch, inOrder) -> {
+                    (batch, _) -> {
                       threads.add(Thread.currentThread());
                       assertTrue(batch.ensure(spec).isAsAsked());
                     }))
@@ -61,11 +61,11 @@ final class RocketStartIT {
     TopicTask failing =
         new TopicTask(
             Set.of(name + "a"),
-            (batch, inOrder) -> {
+            (batch, _) -> {
               steps.add("planned " + batch.plan(specs.get(1)).lanes());
               throw new IllegalStateException("planned");
             });
-    TopicTask other = new TopicTask(Set.of(name + "c"), (batch, inOrder) -> steps.add("other"));
+    TopicTask other = new TopicTask(Set.of(name + "c"), (_, _) -> steps.add("other"));
 
     try (Bowline service = Patience.connect(address)) {
       assertThrows(
@@ -78,7 +78,7 @@ final class RocketStartIT {
 
   @Test
   void threeReplicasCreateTopicsThatShareAGroupAndTheirDeadLetters() {
-    ParallelTasks.runConcurrently(List.of(1, 2, 3), any -> startReplica());
+    ParallelTasks.runConcurrently(List.of(1, 2, 3), _ -> startReplica());
     try (Bowline service = Patience.connect(address);
         ReliableProducer producer = service.producer("shop").open()) {
       assertEquals(2, service.admin().plan(TopicSpec.of(name + "shared")).lanes());

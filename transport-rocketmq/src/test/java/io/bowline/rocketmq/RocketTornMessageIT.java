@@ -79,7 +79,7 @@ final class RocketTornMessageIT {
   }
 
   private static boolean isStored(Transport transport, Outgoing message) {
-    return transport.send(message).handle((receipt, failure) -> failure == null).join();
+    return transport.send(message).handle((_, failure) -> failure == null).join();
   }
 
   /**

@@ -28,7 +28,7 @@ final class BowlineConsumerAdapter {
       ReliableConsumer consumer =
           settings
               .apply(bowline.consumer(task.topicAndGroup.topic(), task.topicAndGroup.group()))
-              .start(message -> task.handleOneMessage());
+              .start(_ -> task.handleOneMessage());
       return () -> {
         DrainReport report = consumer.close(Patience.limit());
         bowline.close();

@@ -91,7 +91,7 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
             source.topic(),
             source.group(),
             WORKERS,
-            body -> task.handleOneMessage())
+            _ -> task.handleOneMessage())
         ::close;
   }
 
@@ -100,7 +100,7 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
       Comparison comparison,
       NamedContestant<ConsumerUnderTest.Opener> reader,
       PreloadedMessages fill) {
-    String topic = topics.computeIfAbsent(fill, fresh -> createFilledTopic(comparison, fill));
+    String topic = topics.computeIfAbsent(fill, _ -> createFilledTopic(comparison, fill));
     return new ConsumeBenchmarkTask.Source(topic, topic + "-" + nextGroupNumber++);
   }
 

@@ -24,7 +24,7 @@ final class KeyNumberCheck {
     String fields = new String(stamp, ISO_8859_1);
     int start = fields.indexOf(NUMBER_FIELD) + NUMBER_FIELD.length();
     long number = Long.parseLong(fields, start, fields.indexOf(';', start), 10);
-    LastNumber last = byKey.computeIfAbsent(key, unknown -> new LastNumber());
+    LastNumber last = byKey.computeIfAbsent(key, _ -> new LastNumber());
     if (number > last.value + 1) {
       throw new IllegalStateException("Key " + key + " has " + number + " after " + last.value);
     }

@@ -90,7 +90,7 @@ final class OrderedWorkersKafkaConsumer implements ConsumerUnderTest, ConsumerRe
     Map<Integer, List<ConsumerRecord<String, byte[]>>> shares = new HashMap<>();
     for (ConsumerRecord<String, byte[]> record : records) {
       int worker = Math.floorMod(record.key().hashCode(), workers.size());
-      shares.computeIfAbsent(worker, first -> new ArrayList<>()).add(record);
+      shares.computeIfAbsent(worker, _ -> new ArrayList<>()).add(record);
     }
     return CompletableFuture.allOf(
         shares.entrySet().stream()

@@ -34,6 +34,6 @@ record PreloadedMessages(long messageCount, int bodyBytes, int keyCount) {
     BenchmarkMessages.sendAll(
         bowline.producer("benchmark").window(10_000, 16L << 20),
         messageCount,
-        number -> Message.to(topic).key("key-" + random.nextInt(keyCount)).body(body));
+        _ -> Message.to(topic).key("key-" + random.nextInt(keyCount)).body(body));
   }
 }

@@ -85,7 +85,7 @@ final class RocketConsumeFixture implements ConsumeBenchmarkFixture {
             producer
                 .sendAsync(
                     client.newMessageBuilder().setTopic(UNORDERED_TOPIC).setBody(body).build())
-                .whenComplete((receipt, failure) -> window.release());
+                .whenComplete((_, _) -> window.release());
         all =
             all.isDone() && !all.isCompletedExceptionally()
                 ? sent

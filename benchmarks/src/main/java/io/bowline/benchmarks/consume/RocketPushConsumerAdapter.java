@@ -23,7 +23,7 @@ final class RocketPushConsumerAdapter {
               .setConsumerGroup(task.topicAndGroup.group())
               .setSubscriptionExpressions(
                   Map.of(task.topicAndGroup.topic(), FilterExpression.SUB_ALL))
-              .setMessageListener(message -> {
+              .setMessageListener(_ -> {
                 task.handleOneMessage();
                 return ConsumeResult.SUCCESS;
               })

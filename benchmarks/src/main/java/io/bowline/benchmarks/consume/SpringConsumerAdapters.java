@@ -20,7 +20,7 @@ final class SpringConsumerAdapters {
     return task -> {
       ContainerProperties properties = new ContainerProperties(task.topicAndGroup.topic());
       properties.setMessageListener(
-          (MessageListener<String, byte[]>) record -> task.handleOneMessage());
+          (MessageListener<String, byte[]>) _ -> task.handleOneMessage());
       var consumers =
           new DefaultKafkaConsumerFactory<String, byte[]>(
               KafkaBenchmarkBroker.consumerSettings(address, task.topicAndGroup.group()));
@@ -40,7 +40,7 @@ final class SpringConsumerAdapters {
           new CachingConnectionFactory(RabbitBenchmarkBroker.connectionFactory(address));
       var container = new SimpleMessageListenerContainer(connections);
       container.setQueueNames(queues.toArray(String[]::new));
-      container.setMessageListener(message -> task.handleOneMessage());
+      container.setMessageListener(_ -> task.handleOneMessage());
       container.start();
       return () -> {
         container.stop();

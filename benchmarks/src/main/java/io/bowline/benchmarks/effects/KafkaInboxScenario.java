@@ -89,7 +89,7 @@ public final class KafkaInboxScenario implements BenchmarkScenario {
     BenchmarkMessages.sendAll(
         kafka.bowline.producer("benchmark").window(10_000, 16L << 20),
         messageCount,
-        number ->
+        _ ->
             Message.to(topic).key("" + random.nextInt(BenchmarkAccountTables.ACCOUNTS)).body(body));
   }
 

@@ -33,7 +33,7 @@ public final class BenchmarkMessages {
         var _ =
             producer
                 .send(messages.apply(i))
-                .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));
+                .whenComplete((_, failure) -> failed.add(failure == null ? 0 : 1));
       }
       if (!producer.flush(Patience.limit()).isEmpty() || failed.sum() > 0) {
         throw new IllegalStateException(failed.sum() + " of " + count + " sends failed");

@@ -156,7 +156,7 @@ public record BenchmarkOptions(
         String baseline =
             isSelected(comparisonName, entry.baselineName())
                 ? entry.baselineName()
-                : substitutes.computeIfAbsent(entry.baselineName(), omitted -> entry.name());
+                : substitutes.computeIfAbsent(entry.baselineName(), _ -> entry.name());
         selected.add(new NamedContestant<>(entry.name(), baseline, entry.implementation()));
       }
     }

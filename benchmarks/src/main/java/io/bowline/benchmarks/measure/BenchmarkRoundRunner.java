@@ -34,7 +34,7 @@ public final class BenchmarkRoundRunner {
     Map<String, List<T>> results = new LinkedHashMap<>();
     for (int round = -options.warmUps(); round < options.rounds(); round++) {
       for (C contestant : order) {
-        List<T> own = results.computeIfAbsent(name.apply(contestant), any -> new ArrayList<>());
+        List<T> own = results.computeIfAbsent(name.apply(contestant), _ -> new ArrayList<>());
         T result = measurer.measureOnce(contestant, round);
         if (round >= 0) {
           own.add(result);

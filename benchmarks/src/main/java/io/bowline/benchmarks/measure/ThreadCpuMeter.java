@@ -88,11 +88,11 @@ public final class ThreadCpuMeter {
       for (Path task : tasks.toList()) {
         try {
           found.put(task.getFileName().toString(), readThreadCosts(task));
-        } catch (IOException ended) {
+        } catch (IOException _) {
           // The thread has ended since it was listed.
         }
       }
-    } catch (IOException notLinux) {
+    } catch (IOException _) {
       return found;
     }
     return found;

@@ -75,7 +75,7 @@ final class ArrivalRecordingConsumer implements AutoCloseable {
     closed = true;
     try {
       thread.join();
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -25,7 +25,7 @@ final class OutboxFixture implements AutoCloseable {
             .boxed()
             .collect(
                 Collectors.toMap(
-                    lane -> new TopicPartition(topic, lane), lane -> OffsetSpec.latest()));
+                    lane -> new TopicPartition(topic, lane), _ -> OffsetSpec.latest()));
     return kafka.admin.listOffsets(ends).all().get().values().stream()
         .mapToLong(end -> end.offset())
         .sum();

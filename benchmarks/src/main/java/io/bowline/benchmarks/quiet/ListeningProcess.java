@@ -57,7 +57,7 @@ final class ListeningProcess {
   public static void main(String[] arguments) throws Exception {
     // The service's threads would keep this JVM alive, and its parent waiting.
     Thread.currentThread()
-        .setUncaughtExceptionHandler((thread, failure) -> {
+        .setUncaughtExceptionHandler((_, failure) -> {
           failure.printStackTrace(System.err);
           System.exit(1);
         });

@@ -155,7 +155,7 @@ public final class ServiceStartScenario {
               options,
               contestants,
               Contestant::name,
-              (contestant, round) -> runService(contestant, Duration.ZERO));
+              (contestant, _) -> runService(contestant, Duration.ZERO));
       StringBuilder rows = new StringBuilder();
       starts.forEach((name, results) ->
           rows.append(

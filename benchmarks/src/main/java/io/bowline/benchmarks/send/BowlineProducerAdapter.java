@@ -28,7 +28,7 @@ final class BowlineProducerAdapter implements ProducerUnderTest {
       Bowline bowline, ReliableProducer producer, SendOutcomeCounter tally) {
     this.bowline = bowline;
     this.producer = producer;
-    this.outcomeRecorder = (receipt, failure) -> tally.recordOutcome(failure);
+    this.outcomeRecorder = (_, failure) -> tally.recordOutcome(failure);
   }
 
   static Opener opener(String address, int window) {

@@ -41,7 +41,7 @@ final class HandWrittenKafkaProducer implements ProducerUnderTest {
   HandWrittenKafkaProducer(Map<String, Object> settings, int window, SendOutcomeCounter outcomes) {
     this.producer = new KafkaProducer<>(settings);
     this.window = new InFlightSendLimiter(window);
-    this.outcomeRecorder = (metadata, failure) -> outcomes.recordOutcome(failure);
+    this.outcomeRecorder = (_, failure) -> outcomes.recordOutcome(failure);
   }
 
   @Override
@@ -71,7 +71,7 @@ final class HandWrittenKafkaProducer implements ProducerUnderTest {
             result.completeExceptionally(failure);
           }
         };
-    KeyCounter counter = counters.computeIfAbsent(key, unknown -> new KeyCounter());
+    KeyCounter counter = counters.computeIfAbsent(key, _ -> new KeyCounter());
     synchronized (counter) { // so that the numbers of a key reach the client in their order
       record.headers().add("number", Long.toString(++counter.lastNumber).getBytes(UTF_8));
       var _ = producer.send(record, completeResult);

@@ -85,7 +85,7 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
             "with metrics",
             false,
             List.of(
-                contestantWithMetrics(METERS_ONLY_LABEL, meters -> List.of()),
+                contestantWithMetrics(METERS_ONLY_LABEL, _ -> List.of()),
                 contestantWithMetrics(
                     "with Actuator",
                     meters ->
@@ -107,7 +107,7 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
                             DefaultMeterObservationHandler.builder(meters)
                                 .includeActiveObservationLongTaskTimer(true)
                                 .build(),
-                            context -> true)))));
+                            _ -> true)))));
   }
 
   private NamedContestant<ProducerUnderTest.Opener> contestantWithMetrics(

@@ -80,7 +80,7 @@ public final class NoBrokerTransport implements Transport {
         batch.forEach(each -> each.answer.complete(receiptFor(each.message)));
         batch.clear();
       }
-    } catch (InterruptedException closed) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -92,7 +92,7 @@ public final class NoBrokerTransport implements Transport {
 
   @Override
   public BrokerAdmin admin() {
-    return (topic, mode) -> new Provisioning(topic.topic(), topic.lanes(), List.of());
+    return (topic, _) -> new Provisioning(topic.topic(), topic.lanes(), List.of());
   }
 
   @Override

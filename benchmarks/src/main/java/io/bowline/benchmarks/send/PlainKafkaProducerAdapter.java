@@ -47,7 +47,7 @@ final class PlainKafkaProducerAdapter implements ProducerUnderTest {
     var _ =
         producer.send(
             new ProducerRecord<>(topic, key, body),
-            (metadata, failure) -> {
+            (_, failure) -> {
               window.release(size);
               outcomeCounter.recordOutcome(failure);
             });

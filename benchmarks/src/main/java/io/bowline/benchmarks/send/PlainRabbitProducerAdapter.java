@@ -34,7 +34,7 @@ final class PlainRabbitProducerAdapter implements ProducerUnderTest {
     this.outcomeCounter = outcomeCounter;
     this.lanes = lanes;
     channel.confirmSelect();
-    channel.addConfirmListener(this::onAck, (number, multiple) -> onNack(number));
+    channel.addConfirmListener(this::onAck, (number, _) -> onNack(number));
     channel.addReturnListener(
         back -> outcomeCounter.recordFailure(new IOException("returned: " + back.getReplyText())));
   }

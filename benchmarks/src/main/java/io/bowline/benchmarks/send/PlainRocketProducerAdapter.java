@@ -57,7 +57,7 @@ final class PlainRocketProducerAdapter implements ProducerUnderTest {
     window.acquire(body.length);
     CompletableFuture<?> sent = sendInGroupOrder(topic, key, body);
     var _ =
-        sent.whenComplete((receipt, failure) -> {
+        sent.whenComplete((_, failure) -> {
           window.release(body.length);
           outcomeCounter.recordOutcome(failure);
         });
@@ -73,7 +73,7 @@ final class PlainRocketProducerAdapter implements ProducerUnderTest {
     CompletableFuture<SendReceipt> sent =
         before.isDone()
             ? producer.sendAsync(message)
-            : before.handle((done, failure) -> message).thenCompose(producer::sendAsync);
+            : before.handle((_, _) -> message).thenCompose(producer::sendAsync);
     lastSendByMessageGroup[group] = sent;
     return sent;
   }

@@ -39,7 +39,7 @@ final class SpringKafkaProducerAdapter implements ProducerUnderTest {
     var _ =
         template
             .send(topic, key, body)
-            .whenComplete((sent, failure) -> {
+            .whenComplete((_, failure) -> {
               window.release(size);
               outcomeCounter.recordOutcome(failure);
             });

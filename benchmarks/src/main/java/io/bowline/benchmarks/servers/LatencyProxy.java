@@ -54,7 +54,7 @@ public final class LatencyProxy implements AutoCloseable {
   private final boolean isKafka;
   private final int serverPort;
   private volatile long oneWayNanos;
-  private volatile Consumer<byte[]> responseEditor = response -> {};
+  private volatile Consumer<byte[]> responseEditor = _ -> {};
 
   /**
    * Starts a proxy.
@@ -213,7 +213,7 @@ public final class LatencyProxy implements AutoCloseable {
             () -> {
               try {
                 loop.run();
-              } catch (IOException | InterruptedException closed) {
+              } catch (IOException | InterruptedException _) {
                 // Each loop ends with its socket.
               }
             },

@@ -65,7 +65,7 @@ final class ShopProcess {
     boolean printsThreadCosts = Boolean.parseBoolean(arguments[2]);
     // The service's threads would keep this JVM alive, and its parent waiting.
     Thread.currentThread()
-        .setUncaughtExceptionHandler((thread, failure) -> {
+        .setUncaughtExceptionHandler((_, failure) -> {
           failure.printStackTrace(System.err);
           System.exit(1);
         });

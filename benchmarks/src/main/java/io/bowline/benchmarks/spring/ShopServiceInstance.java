@@ -160,7 +160,7 @@ final class ShopServiceInstance implements AutoCloseable {
                 .flatMap(group -> group.members().stream())
                 .filter(member -> !member.assignment().topicPartitions().isEmpty())
                 .count())
-        .exceptionally(notYetThere -> 0L)
+        .exceptionally(_ -> 0L)
         .join();
   }
 

@@ -31,7 +31,7 @@ final class FailingConsumer {
 
   /** Arguments: the broker, the database, the topic, and a name. It ends with its input. */
   public static void main(String[] args) throws IOException {
-    run(args, (builder, database) -> builder);
+    run(args, (builder, _) -> builder);
   }
 
   /** A member with a retry store. */

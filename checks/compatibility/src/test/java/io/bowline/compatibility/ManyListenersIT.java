@@ -47,10 +47,10 @@ final class ManyListenersIT {
 
   /** The messages of a topic, each with a key of its own. */
   enum Backlog {
-    IDLE(0, i -> 0),
-    EVEN(1_000, i -> 16_000),
+    IDLE(0, _ -> 0),
+    EVEN(1_000, _ -> 16_000),
     /** Every tenth fails, and stays in memory. */
-    PARTNER_DOWN(12_000, i -> 4_500),
+    PARTNER_DOWN(12_000, _ -> 4_500),
     LARGE_AFTER_SMALL(6_240, i -> i % 1_560 < 1_500 ? 1_000 : 200_000);
 
     final int messages;

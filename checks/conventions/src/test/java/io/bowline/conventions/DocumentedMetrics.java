@@ -53,7 +53,7 @@ final class DocumentedMetrics {
         .lines()
         .map(SAMPLE::matcher)
         .filter(Matcher::matches)
-        .collect(toMap(sample -> sample.group(1), DocumentedMetrics::labels, (one, same) -> one));
+        .collect(toMap(sample -> sample.group(1), DocumentedMetrics::labels, (one, _) -> one));
   }
 
   private static Set<String> labels(Matcher sample) {

@@ -57,7 +57,7 @@ final class PackageRules {
         .filter(file -> file.isJava() && file.isMain())
         .forEach(file ->
             modules
-                .computeIfAbsent(packageOf(file), name -> new LinkedHashSet<>())
+                .computeIfAbsent(packageOf(file), _ -> new LinkedHashSet<>())
                 .add(file.module()));
     return modules.entrySet().stream()
         .filter(found -> found.getValue().size() > 1)

@@ -69,7 +69,7 @@ final class Repository {
         byte[] bytes = Files.readAllBytes(file);
         String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         files.add(new SourceFile(path, text));
-      } catch (CharacterCodingException binary) {
+      } catch (CharacterCodingException _) {
         files.add(new SourceFile(path, "")); // no lines to check, but links may lead to it
       }
       return FileVisitResult.CONTINUE;

@@ -75,7 +75,7 @@ final class Sample {
   }
 
   private static <T> Optional<T> parsed(ParseResult<T> result) {
-    return result.getResult().filter(tree -> result.isSuccessful());
+    return result.getResult().filter(_ -> result.isSuccessful());
   }
 
   private void declare(Node node) {

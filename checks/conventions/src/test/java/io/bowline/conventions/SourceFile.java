@@ -80,7 +80,7 @@ final class SourceFile {
       tree =
           result
               .getResult()
-              .filter(unit -> result.isSuccessful())
+              .filter(_ -> result.isSuccessful())
               .orElseThrow(() -> new IllegalArgumentException(path + " is not Java 25: " + result))
               .printer(new DefaultPrettyPrinter());
     }

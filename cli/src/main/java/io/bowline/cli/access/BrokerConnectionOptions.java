@@ -129,7 +129,7 @@ public final class BrokerConnectionOptions {
   private String addressWithPassword() {
     String plain = SettingTextCleaner.cleanAddress(address);
     return Password.readAndRegisterSecret(passwordFile, passwordEnvironmentVariable, terminal)
-        .filter(password -> plain.contains("://"))
+        .filter(_ -> plain.contains("://"))
         .map(password -> password.addToAddress(plain, false))
         .orElse(plain);
   }

@@ -103,7 +103,7 @@ public final class UrlDatabase implements DataSource {
         if (driver.acceptsURL(url)) {
           return Optional.of(driver);
         }
-      } catch (SQLException refused) {
+      } catch (SQLException _) {
         // Another driver may accept the address.
       }
     }

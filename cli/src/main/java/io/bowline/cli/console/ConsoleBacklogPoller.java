@@ -113,7 +113,7 @@ final class ConsoleBacklogPoller implements AutoCloseable {
     try {
       var _ = admin.topics();
       return true;
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException _) {
       return false;
     }
   }

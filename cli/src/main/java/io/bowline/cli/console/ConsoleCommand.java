@@ -152,7 +152,7 @@ public final class ConsoleCommand extends Subcommand.BrokerCommand {
         new ConsoleSettings.Named(topics, groups, deadLetterTopics, proposedKeySequenceSource),
         port,
         backlogCountInterval,
-        Optional.of(operator).filter(name -> allowChanges),
+        Optional.of(operator).filter(_ -> allowChanges),
         terminal.secrets()::hideIn);
   }
 

@@ -83,7 +83,7 @@ final class ConsoleListenOptions {
     ConsoleAccessGuard guard =
         new ProxyGuard(
             requireValidPublicUrl(publicUrl), readProxySecret(proxySecretFile, secrets), header);
-    return settings -> Console.start(settings, host, bound -> guard);
+    return settings -> Console.start(settings, host, _ -> guard);
   }
 
   private static URI requireValidPublicUrl(URI url) {

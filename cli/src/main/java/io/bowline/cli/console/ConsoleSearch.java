@@ -319,6 +319,6 @@ final class ConsoleSearch implements SearchControl {
   public <T> T readAsMember(String deadLetterTopic, String group, Supplier<T> read) {
     ConsoleTopicGroup owner = new ConsoleTopicGroup(deadLetterTopic, group);
     return letters.runUnderGroupLock(
-        new DeadLetterAccess.LetterFilter(owner, null, null, null), all -> read.get());
+        new DeadLetterAccess.LetterFilter(owner, null, null, null), _ -> read.get());
   }
 }

@@ -110,7 +110,7 @@ final class DeadLetterGroupFinder {
               cursor,
               () -> System.nanoTime() - deadlineNanos > 0,
               groupCollector(topic, now),
-              done -> {});
+              _ -> {});
       if (read == End.LIMIT) {
         nonDeadLetterTopics.put(topic, true);
         lastContentsByTopic.remove(topic);

@@ -134,7 +134,7 @@ final class GapPages {
                 .toList();
     Function<Gap, List<Choice>> keepers =
         !allowsChanges || sources.isEmpty()
-            ? gap -> List.of()
+            ? _ -> List.of()
             : outboxFinder.findForPage(page, gapsToLookUp(all));
     Function<Gap, Map<String, Object>> outboxesOfGap =
         gap -> outboxChoiceModel(sources, keepers.apply(gap));

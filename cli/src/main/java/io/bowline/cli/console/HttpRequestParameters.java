@@ -48,7 +48,7 @@ final class HttpRequestParameters {
         try {
           values.putIfAbsent(
               pair.substring(0, equals), URLDecoder.decode(pair.substring(equals + 1), UTF_8));
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException _) {
           throw new Refusal(400, "The request is malformed. Start again from the overview.");
         }
       }

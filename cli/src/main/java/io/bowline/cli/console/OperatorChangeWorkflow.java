@@ -97,7 +97,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
       throw new Refusal(409, "The dry run is older than 10 min. Nothing was changed: start again.");
     }
     CompletableFuture<AsyncQueryCache.Answer<ChangeResult>> result =
-        startInBackground(action).whenComplete((done, never) -> afterChange.run());
+        startInBackground(action).whenComplete((_, _) -> afterChange.run());
     changesById.remove(id); // removed first, so that the change counts as the newest
     changesById.put(
         id, new ProposedChange(operatorName, change.backLink, change.form, change.plan, result));
@@ -204,7 +204,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
     threads.shutdownNow();
     try {
       var _ = threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException again) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

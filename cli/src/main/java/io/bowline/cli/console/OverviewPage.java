@@ -45,7 +45,7 @@ final class OverviewPage {
       PageContext page, ConsoleTopicGroup group, BacklogHistory history) {
     Optional<Backlog> now =
         Optional.ofNullable(history.lastKnownBacklog())
-            .filter(last -> history.hasLastCountSucceeded());
+            .filter(_ -> history.hasLastCountSucceeded());
     double rate = history.growthPerSecond();
     return group.toModel(
         "messages", now.map(OverviewPage::formatMessageCount).orElse("–"),

@@ -89,9 +89,9 @@ final class PageContext {
   <T> Optional<T> awaitUntilDeadline(CompletableFuture<T> result) {
     try {
       return Optional.of(result.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
-    } catch (TimeoutException notYet) {
+    } catch (TimeoutException _) {
       return Optional.empty();
-    } catch (InterruptedException closing) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     } catch (ExecutionException unexpected) {

@@ -132,7 +132,7 @@ final class RetryKeyPages {
         "key", PageFormatter.formatName(key.key().orElse(null)),
         "parked", key.isParked(),
         "running", key.running(),
-        "due", key.due().filter(at -> !key.running()).map(PageFormatter::timeModel).orElse(null),
+        "due", key.due().filter(_ -> !key.running()).map(PageFormatter::timeModel).orElse(null),
         "messages", PageFormatter.formatNumber(key.messages()),
         "attempts", key.attempts(),
         "since", PageFormatter.timeModel(key.since()),

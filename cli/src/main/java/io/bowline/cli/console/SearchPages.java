@@ -154,7 +154,7 @@ final class SearchPages implements AutoCloseable {
     }
     CompletableFuture<Instant> endedAt =
         CompletableFuture.runAsync(search::run, threads)
-            .handle((none, failure) -> {
+            .handle((_, failure) -> {
               if (failure != null) {
                 log.warn("A search of the console failed", failure.getCause());
                 search.skip("the rest of the search", String.valueOf(failure.getCause()));

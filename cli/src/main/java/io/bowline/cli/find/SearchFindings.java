@@ -190,7 +190,7 @@ final class SearchFindings {
   }
 
   void addHeaderIds(String messageId, Set<String> ids) {
-    headerIdsByMessageId.computeIfAbsent(messageId, first -> new HashSet<>()).addAll(ids);
+    headerIdsByMessageId.computeIfAbsent(messageId, _ -> new HashSet<>()).addAll(ids);
   }
 
   /** {@linkplain #attempt Attempts} a whole part, and notes it as checked if that succeeds. */

@@ -32,7 +32,7 @@ public final class TopicFingerprint {
   public boolean matches(BacklogCursor cursor) {
     try {
       return size == cursor.size() && oldestByLane.values().stream().allMatch(cursor.retained());
-    } catch (TransportException withoutPositions) {
+    } catch (TransportException _) {
       return false;
     }
   }

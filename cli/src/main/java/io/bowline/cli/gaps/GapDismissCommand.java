@@ -47,7 +47,7 @@ public final class GapDismissCommand extends GapCommand {
         change.apply(plan, changeOptions.operatorName());
       }
       return new Outcome(true, plan.gap() + " " + changeOptions.verbIsOrWouldBe() + " dismissed");
-    } catch (RepairRefused stale) {
+    } catch (RepairRefused _) {
       return new Outcome(false, plan.gap() + " has changed meanwhile");
     }
   }

@@ -172,7 +172,7 @@ final class BrokerMovePlacements {
           }
         }
         unmovedTopics.removeAll(movingTopics);
-        topicsByOutbox.computeIfAbsent(name, absent -> new TreeSet<>()).addAll(unmovedTopics);
+        topicsByOutbox.computeIfAbsent(name, _ -> new TreeSet<>()).addAll(unmovedTopics);
       }
     }
     return topicsByOutbox;

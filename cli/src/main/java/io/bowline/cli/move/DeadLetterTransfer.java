@@ -182,7 +182,7 @@ final class DeadLetterTransfer {
    * replay sends them there.
    */
   long copyRestAndDiscardOriginals(ReliableProducer producer, String operatorName) {
-    DeadLetterSummary left = readFromOldBroker(letter -> {});
+    DeadLetterSummary left = readFromOldBroker(_ -> {});
     if (left.complete() && left.letters() == 0) {
       // No dead letter is left to move, and a discard would needlessly rewrite those that stay
       // on the old broker.

@@ -195,7 +195,7 @@ record MovePlan(
     for (TopicBrokerPlacement one : readers) {
       one.deadLetterAndShedTopics()
           .forEach(dead ->
-              letters.computeIfAbsent(dead, first -> new TreeSet<>()).add(one.owner().name()));
+              letters.computeIfAbsent(dead, _ -> new TreeSet<>()).add(one.owner().name()));
     }
     return letters;
   }

@@ -81,7 +81,7 @@ final class StoreInUseCheck {
    * through the store.
    */
   List<Finding> dryRunFindings() {
-    return groupsMatching(one -> true).stream()
+    return groupsMatching(_ -> true).stream()
         .map(group -> unconfirmedFinding(group, "only the real run asks the consumers", ""))
         .toList();
   }
@@ -100,7 +100,7 @@ final class StoreInUseCheck {
         groupsMatching(one ->
             one.rollCall() != RollCallState.UNSUPPORTED
                 && hadMembersAtStart(one).value().orElse(true));
-    Set<GroupOrOutbox> unproven = groupsMatching(one -> true);
+    Set<GroupOrOutbox> unproven = groupsMatching(_ -> true);
     unproven.removeAll(groupsThatMustLeave());
     if (!asked.isEmpty()) {
       progress.accept("Asking the consumers on the old broker whether they use these stores");

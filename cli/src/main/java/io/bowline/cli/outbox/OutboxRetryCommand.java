@@ -76,7 +76,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {
       done.computeIfAbsent(
-          token, same -> outbox.findParked(token).filter(this::retryKey).isPresent());
+          token, _ -> outbox.findParked(token).filter(this::retryKey).isPresent());
     }
     boolean complete = all.size() <= MAX_PARKED_KEYS_READ;
     boolean fine = complete && !done.containsValue(false);
@@ -140,7 +140,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
         change.apply(plan, changeOptions.operatorName());
       }
       return true;
-    } catch (RepairRefused releasedMeanwhile) {
+    } catch (RepairRefused _) {
       return false;
     }
   }

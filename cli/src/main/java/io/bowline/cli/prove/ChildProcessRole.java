@@ -74,7 +74,7 @@ record ChildProcessRole(String runId, boolean isSender, int index, long firstMes
       while (parent.read() >= 0) {
         sending.set(false);
       }
-    } catch (IOException gone) {
+    } catch (IOException _) {
       sending.set(false);
     }
     stop.request();

@@ -76,7 +76,7 @@ final class ProofRunner {
       progress.printLine(
           "Stopping the processes, which may take "
               + Spans.shown(ChildProcessRole.SHUTDOWN_TIMEOUT));
-      processes.stopAndAwaitExit(role -> true, progress::recordEvent);
+      processes.stopAndAwaitExit(_ -> true, progress::recordEvent);
     }
     checker.readNewEntries();
   }

@@ -89,7 +89,7 @@ final class Findings {
       lastOfLostCommits = Math.max(lastOfLostCommits, message.at());
     }
     if (needsAttention(verdict) && count(verdict) <= MAX_LISTED) {
-      listed.computeIfAbsent(verdict, first -> new ArrayList<>()).add(message);
+      listed.computeIfAbsent(verdict, _ -> new ArrayList<>()).add(message);
     }
   }
 

@@ -131,7 +131,7 @@ final class GroupComparison {
             sender.placements().get().stream()
                 .anyMatch(one -> one.topic().equals(receiver.topic())));
     if (!found.get()) {
-      sender.kept().forEachPage(0, Long.MAX_VALUE, page -> !found.compareAndSet(false, true));
+      sender.kept().forEachPage(0, Long.MAX_VALUE, _ -> !found.compareAndSet(false, true));
     }
     return found.get();
   }

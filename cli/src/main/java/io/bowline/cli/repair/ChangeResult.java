@@ -57,7 +57,7 @@ public record ChangeResult(String summary, List<String> warnings, @Nullable Stri
         }
       }
       return ifStillOpen;
-    } catch (InterruptedException closing) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return unknown("The wait for the outcome was interrupted.");
     } catch (RuntimeException failed) {

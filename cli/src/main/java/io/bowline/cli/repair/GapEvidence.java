@@ -76,7 +76,7 @@ public enum GapEvidence {
   private static boolean isTrueUnlessRefused(BooleanSupplier query) {
     try {
       return query.getAsBoolean();
-    } catch (IllegalArgumentException notRecorded) {
+    } catch (IllegalArgumentException _) {
       return false;
     } catch (UnreadableTable unreadable) {
       if (unreadable.isMissing()) {

@@ -199,7 +199,7 @@ public record PauseGroup(PlacementStore store) {
         }
         Threads.pause(Machine.REAL, POLL_INTERVAL);
       }
-    } catch (InterruptedException stopping) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Optional.of("The wait for a confirmation was interrupted.");
     } catch (RuntimeException failure) {

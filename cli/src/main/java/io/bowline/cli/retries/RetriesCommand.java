@@ -78,7 +78,7 @@ abstract class RetriesCommand extends Subcommand.StoreCommand {
   /** Formats the time of a waiting key's next attempt; null for a parked or running key. */
   static @Nullable String formatDueTime(StoredKey key) {
     return key.due()
-        .filter(at -> !key.running())
+        .filter(_ -> !key.running())
         .map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString())
         .orElse(null);
   }

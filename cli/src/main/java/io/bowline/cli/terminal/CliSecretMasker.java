@@ -77,7 +77,7 @@ public final class CliSecretMasker {
 
   /** Masks every known secret in an error, a remark or a log line. */
   public String hideIn(String diagnostic) {
-    return maskMatches(diagnostic, (text, found) -> true);
+    return maskMatches(diagnostic, (_, _) -> true);
   }
 
   /**

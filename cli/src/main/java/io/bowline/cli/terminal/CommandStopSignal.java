@@ -56,7 +56,7 @@ public final class CommandStopSignal implements AutoCloseable {
     ctrlCAction.run();
     try {
       commandEnded.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -75,7 +75,7 @@ public final class CommandStopSignal implements AutoCloseable {
   public boolean awaitRequest(Duration timeout) {
     try {
       return stopRequested.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return true;
     }
@@ -87,7 +87,7 @@ public final class CommandStopSignal implements AutoCloseable {
     commandEnded.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
-    } catch (IllegalStateException ending) {
+    } catch (IllegalStateException _) {
       // The process is already shutting down, and the running hook has just been notified.
     }
   }

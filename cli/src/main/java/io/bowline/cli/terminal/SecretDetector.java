@@ -172,7 +172,7 @@ final class SecretDetector {
   private static String percentDecode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
-    } catch (IllegalArgumentException notEncoded) {
+    } catch (IllegalArgumentException _) {
       return text;
     }
   }

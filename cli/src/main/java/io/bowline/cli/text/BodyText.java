@@ -41,7 +41,7 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
         String text =
             UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, 0, bytes.length - less)).toString();
         return Optional.of(text).filter(BodyText::isReadable);
-      } catch (CharacterCodingException perhapsLess) {
+      } catch (CharacterCodingException _) {
         // The next iteration tries again with one byte less.
       }
     }

@@ -39,7 +39,7 @@ final class JsonText {
       }
       parser.skipChildren();
       return parser.nextToken() == null;
-    } catch (IOException invalid) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -90,7 +90,7 @@ public final class SearchText {
     }
     // Parsing costs the most, so only a body with a match is parsed.
     return locate(JsonText.unescape(body))
-        .filter(match -> JsonText.isValid(body))
+        .filter(_ -> JsonText.isValid(body))
         .map(match ->
             new Range(
                 JsonText.toStoredIndex(body, match.start),

@@ -64,7 +64,7 @@ public record TypedTime(String text, Instant instant, boolean isAmbiguous) {
               || zone.getRules().getValidOffsets(local).size() != 1
               || LIKE_A_RANGE.matcher(text).matches();
       return new TypedTime(text, local.atZone(zone).toInstant(), isAmbiguous);
-    } catch (DateTimeException unreadable) {
+    } catch (DateTimeException _) {
       throw notATime(text);
     }
   }

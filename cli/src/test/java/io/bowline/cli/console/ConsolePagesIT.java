@@ -76,12 +76,12 @@ final class ConsolePagesIT {
   /** Causes an incident of each kind, and opens each page once it shows its incident. */
   private void visitEachPage(List<String> options, Consumer<String> check) throws Exception {
     try (ParkedOrders parked = new ParkedOrders(broker, h2);
-        LostOrders lost = new LostOrders(broker, h2)) {
+        var _ = new LostOrders(broker, h2)) {
       parked.scheduleReminder("reminders");
       new BillingIncident().cause(broker);
       List<String> words = new ArrayList<>(List.of(broker, "--store", h2));
       words.addAll(options);
-      try (RunningConsole console = open(Shell.patient(words.toArray(String[]::new)))) {
+      try (RunningConsole _ = open(Shell.patient(words.toArray(String[]::new)))) {
         Map<String, String> shownAfterClick = new LinkedHashMap<>();
         shownAfterClick.put("Overview", "//a[contains(., '3 causes')]");
         shownAfterClick.put("Dead letters", "//a[.='42 dead letters']");
@@ -108,7 +108,7 @@ final class ConsolePagesIT {
   void aRefreshLeavesATableWhereItWasScrolled() throws Exception {
     String longTopic = "reminders_".repeat(12);
     try (ParkedOrders orders = new ParkedOrders(broker, h2);
-        RunningConsole console = open(Shell.patient(broker, "--store", h2))) {
+        var _ = open(Shell.patient(broker, "--store", h2))) {
       orders.scheduleReminder(longTopic);
       browser.useScreenWidth(1_000);
       show("Outbox", "//td[.='%s']".formatted(longTopic));
@@ -135,7 +135,7 @@ final class ConsolePagesIT {
       throws Exception {
     try (BrokerServer database = LocalPostgres.startNew();
         LostOrders orders = new LostOrders(broker, database.address());
-        RunningConsole console = open(broker, "--store", database.address(), "--timeout=1h")) {
+        var _ = open(broker, "--store", database.address(), "--timeout=1h")) {
       orders.start("new-" + orders.topic);
       awaitFacts();
 

@@ -102,13 +102,13 @@ final class ConsoleSearchTest {
     orders.travel();
     Answer letter = console.open(console.search("bad-kept").target("/dead-letters/letter"));
     console.confirm(console.submit(letter.target("/dead-letters/correct"), "body=corrected"));
-    try (ReliableConsumer billing =
+    try (ReliableConsumer _ =
         orders
             .bowline
             .consumer(orders.topic, orders.billing)
             .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
             .retryStore(JdbcRetryStore.in(orders.database), Duration.ofSeconds(5))
-            .start(order -> {})) {
+            .start(_ -> {})) {
       Patience.until(
           "the replay is stored behind the waiting key",
           () -> orders.bowline.admin().backlog(orders.topic, orders.billing).messages() == 0);
@@ -187,11 +187,11 @@ final class ConsoleSearchTest {
     orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("loyalty"));
     orders.travel();
     try (JdbcInbox inbox = JdbcInbox.in(orders.database, "loyalty").open();
-        ReliableConsumer loyalty =
+        ReliableConsumer _ =
             orders
                 .bowline
                 .consumer(orders.topic, "loyalty")
-                .start(inbox.handler((order, connection) -> {}))) {
+                .start(inbox.handler((_, _) -> {}))) {
       Patience.until(
           "loyalty has applied all",
           () -> orders.bowline.admin().backlog(orders.topic, "loyalty").messages() == 0);
@@ -219,7 +219,7 @@ final class ConsoleSearchTest {
     try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
       Message order = Message.to(orders.topic).key("anna");
       shop.send(order.id("17").text("the wanted one")).join();
-      shop.sendAll(IntStream.range(0, 30).mapToObj(i -> order.text("17 beans")).toList()).join();
+      shop.sendAll(IntStream.range(0, 30).mapToObj(_ -> order.text("17 beans")).toList()).join();
     }
     String page = console.search("17").says("Not checked", "25 messages found").text();
     int wanted = page.indexOf("the wanted one");
@@ -241,12 +241,12 @@ final class ConsoleSearchTest {
 
   @SuppressWarnings("try") // the consumer only has to run
   private void failInBilling() {
-    try (ReliableConsumer billing =
+    try (ReliableConsumer _ =
         orders
             .bowline
             .consumer(orders.topic, orders.billing)
             .deadLetters(orders.dead)
-            .start(order -> {
+            .start(_ -> {
               throw new Unprocessable("no such user");
             })) {
       awaitAcknowledged(orders.billing);
@@ -285,11 +285,11 @@ final class ConsoleSearchTest {
       shop.send(payment.text("cancelled")).join();
     }
     try (JdbcInbox inbox = JdbcInbox.in(orders.database, orders.billing).open();
-        ReliableConsumer billing =
+        ReliableConsumer _ =
             orders
                 .bowline
                 .consumer(orders.topic, orders.billing)
-                .start(inbox.handler((order, connection) -> {}))) {
+                .start(inbox.handler((_, _) -> {}))) {
       awaitAcknowledged(orders.billing);
     }
     assertEquals(List.of("at the broker", "applied"), way(console.search("requested")));

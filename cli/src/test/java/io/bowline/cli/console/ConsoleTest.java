@@ -234,7 +234,7 @@ final class ConsoleTest {
     outbox.inTransaction(connection -> outbox.append(connection, large));
     try (ConsoleVisit console = changing(broker.address());
         Bowline bowline = Bowline.connect(broker.address());
-        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
+        var _ = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
       Answer key = console.open(console.open("/outbox", "Parked key").target("/outbox/key"));
 
       Answer retried = console.confirm(console.submit(key.target("/outbox/retry"), ""));

@@ -143,7 +143,7 @@ final class HarmfulChangeTest {
     Message large = Message.to("beans").key("anna").text("x".repeat(100_000));
     outbox.inTransaction(connection -> outbox.append(connection, large));
     try (Bowline bowline = Bowline.connect(incident.broker.address());
-        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
+        var _ = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
       Patience.until("the key is parked", () -> outbox.pending().parked() == 1);
       assertSays(incident.succeed("outbox retry STORE trades --all"), "Key anna is parked again");
     }

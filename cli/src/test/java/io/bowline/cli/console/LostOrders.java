@@ -77,7 +77,7 @@ final class LostOrders implements AutoCloseable {
         bowline
             .consumer(topic, group)
             .gapStore(JdbcGapStore.in(database))
-            .start(inbox.handler((order, connection) -> handled(group).add(order.id()))));
+            .start(inbox.handler((order, _) -> handled(group).add(order.id()))));
   }
 
   private void acknowledgeWithoutEffect(String group) {
@@ -100,7 +100,7 @@ final class LostOrders implements AutoCloseable {
   }
 
   List<String> handled(String group) {
-    return handledByGroup.computeIfAbsent(group, first -> new CopyOnWriteArrayList<>());
+    return handledByGroup.computeIfAbsent(group, _ -> new CopyOnWriteArrayList<>());
   }
 
   /** A last order follows all copies, so a group that has it has seen them. */

@@ -81,7 +81,7 @@ final class ParkedOrders implements AutoCloseable {
   }
 
   private List<String> billed(String key) {
-    return billedByKey.computeIfAbsent(key, first -> new CopyOnWriteArrayList<>());
+    return billedByKey.computeIfAbsent(key, _ -> new CopyOnWriteArrayList<>());
   }
 
   void scheduleReminder(String toTopic) throws Exception {

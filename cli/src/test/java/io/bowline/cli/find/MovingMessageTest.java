@@ -63,13 +63,13 @@ final class MovingMessageTest {
     JdbcRetryStore retries = JdbcRetryStore.in(orders.database);
     StoredKeys keys = retries.keys(orders.topic, orders.billing);
     keys.retry("anna");
-    try (ReliableConsumer billing =
+    try (ReliableConsumer _ =
         orders
             .bowline
             .consumer(orders.topic, orders.billing)
             .retryStore(retries, Duration.ofSeconds(5))
             .deadLetters(orders.dead)
-            .start(order -> {
+            .start(_ -> {
               throw new Unprocessable("no such user");
             })) {
       Patience.until("it has left the store", () -> keys.summary().messages() == 0);

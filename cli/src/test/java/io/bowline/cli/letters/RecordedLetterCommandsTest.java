@@ -44,7 +44,7 @@ final class RecordedLetterCommandsTest {
       bowline
           .consumer(orders, "billing")
           .start(
-              inbox.handler((order, connection) -> {
+              inbox.handler((_, _) -> {
                 throw new Unprocessable("no account");
               }));
       Patience.until("it is a dead letter", () -> broker.unaccepted("orders", "billing") == 0);

@@ -111,7 +111,7 @@ final class ChangedServiceTest {
             real.consumer("orders", "billing")
                 .retry(Retry.forever())
                 .retryStore(store, Duration.ZERO)
-                .start(order -> {
+                .start(_ -> {
                   throw new IllegalStateException("the partner is down");
                 })) {
       producer.send(ORDER).join();
@@ -142,7 +142,7 @@ final class ChangedServiceTest {
   void aConsumerInMemoryTakesNothingFromTheRetryStoreOfARealBroker() {
     JdbcRetryStore store = storeFailedOrder();
     try (ReliableConsumer consumer =
-        memory.consumer("orders", "billing").drainRetryStore(store).start(order -> {})) {
+        memory.consumer("orders", "billing").drainRetryStore(store).start(_ -> {})) {
       awaitHeld(consumer::health);
     }
     assertEquals(1, countStored(store));
@@ -151,7 +151,7 @@ final class ChangedServiceTest {
   @Test
   void anInboxAloneHoldsNoConsumerInMemory() {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
-      Handler handler = inbox.handler((order, connection) -> {});
+      Handler handler = inbox.handler((_, _) -> {});
       real.consumer("orders", "billing").start(handler).close();
       assertEquals(
           Health.Status.UP, memory.consumer("orders", "billing").start(handler).health().status());
@@ -181,7 +181,7 @@ final class ChangedServiceTest {
   void aConsumerWithoutItsRetryStoreAdvisesADrainThatEmptiesIt() {
     JdbcRetryStore store = storeFailedOrder();
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
-      Handler handler = inbox.handler((order, connection) -> {});
+      Handler handler = inbox.handler((_, _) -> {});
       ReliableConsumer rolledBack = real.consumer("orders", "billing").start(handler);
       assertTrue(awaitWarnings("has 1 message in the retry store").getFirst().contains("mode=drain"));
       rolledBack.close();

@@ -77,7 +77,7 @@ public final class IdentifiedMemory implements TransportProvider {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               try {
                 return method.getName().equals(name)
                     ? answer.get()

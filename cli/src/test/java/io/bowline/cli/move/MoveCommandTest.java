@@ -482,14 +482,14 @@ final class MoveCommandTest {
   }
 
   private ReliableConsumer billingThrough(JdbcInbox inbox, Bowline on) {
-    return on.consumer(ORDERS, "billing").start(inbox.handler((order, connection) -> bill(order)));
+    return on.consumer(ORDERS, "billing").start(inbox.handler((order, _) -> bill(order)));
   }
 
   @Test
   void aRecordedLetterMovesAndIsNotRecordedAsDiscarded() throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
       ReliableConsumer billing =
-          old.consumer(ORDERS, "billing").start(inbox.handler((order, connection) -> bill(order)));
+          old.consumer(ORDERS, "billing").start(inbox.handler((order, _) -> bill(order)));
       send(old, "anna", "bad");
       send(old, "anna", "1");
       awaitHandled("1");

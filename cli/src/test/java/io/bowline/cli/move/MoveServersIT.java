@@ -100,7 +100,7 @@ final class MoveServersIT {
     try (Bowline old = Patience.connect(from);
         Bowline fresh = Patience.connect(to)) {
       old.admin().ensure(spec);
-      old.consumer(spec, "billing").gapStore(gaps).start(order -> {});
+      old.consumer(spec, "billing").gapStore(gaps).start(_ -> {});
       deadLetter(old, Message.to(dead).id("order-1").key("anna").header("city", "Köln").text("1"));
       ReliableConsumer early =
           fresh
@@ -337,7 +337,7 @@ final class MoveServersIT {
     try (Bowline old = Patience.connect(from)) {
       old.admin().ensure(spec);
       for (String group : List.of("billing", "billing@eu")) {
-        old.consumer(topic, group).fromNewest().start(order -> {}).close();
+        old.consumer(topic, group).fromNewest().start(_ -> {}).close();
       }
       assertSays(ExitStatus.PROBLEMS_FOUND, "billing@eu", move(from, to, topic, "--dry-run"));
 
@@ -375,7 +375,7 @@ final class MoveServersIT {
       service.admin().ensure(spec);
       fresh.admin().ensure(spec);
       ReliableConsumer billing =
-          service.consumer(spec, "billing").gapStore(RedisGapStore.in(redis)).start(order -> {});
+          service.consumer(spec, "billing").gapStore(RedisGapStore.in(redis)).start(_ -> {});
 
       URI target = URI.create(second.address());
       name.proxy().leadTo(target.getHost(), target.getPort());
@@ -402,7 +402,7 @@ final class MoveServersIT {
         Supplier<Boolean> hasMembers =
             () -> broker.admin().hasMembers(topic, "billing").value().orElseThrow();
         assertFalse(hasMembers.get(), address);
-        ReliableConsumer billing = broker.consumer(spec, "billing").start(order -> {});
+        ReliableConsumer billing = broker.consumer(spec, "billing").start(_ -> {});
         Patience.until("it has joined", hasMembers::get);
         billing.close();
         Patience.until("it has left", () -> !hasMembers.get());

@@ -192,7 +192,7 @@ final class OutboxCommandsTest {
     String broker = InMemoryBroker.named("resend-" + UUID.randomUUID()).address();
     try (Bowline bowline = Bowline.connect(broker)) {
       bowline.admin().ensure(TopicSpec.of("beans").groups("audit"));
-      bowline.consumer("beans", "audit").start(message -> {});
+      bowline.consumer("beans", "audit").start(_ -> {});
       OutboxRelay.of(outbox, bowline.producer("shop")).start();
       Patience.until("all are sent", () -> outbox.pending().rows() == 0);
     }

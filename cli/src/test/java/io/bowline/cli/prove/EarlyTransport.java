@@ -38,7 +38,7 @@ public final class EarlyTransport implements TransportProvider {
                 "kafka://" + config.address().hosts(0).getFirst() + "?session.timeout.ms=10000"));
     return proxy(
         Transport.class,
-        (self, method, arguments) -> {
+        (_, method, arguments) -> {
           if (atSend && method.getName().equals("handOver")) {
             Outgoing message = (Outgoing) arguments[0];
             var _ = kafka.send(message);
@@ -56,7 +56,7 @@ public final class EarlyTransport implements TransportProvider {
   private static Subscription acceptingAtPoll(Subscription member) {
     return proxy(
         Subscription.class,
-        (self, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("accept")) {
             return true;
           }

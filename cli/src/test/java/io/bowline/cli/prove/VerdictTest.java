@@ -70,7 +70,7 @@ final class VerdictTest {
   /** The verdict, and the promises that are not kept. */
   private String verdict() throws IOException {
     limits.reportRemovableMessages(checker, READ_AT);
-    report.recordCheckerResults(checker, sentence -> {});
+    report.recordCheckerResults(checker, _ -> {});
     List<String> words = new ArrayList<>(List.of(json().get("verdict").asText()));
     for (JsonNode check : json().get("checks")) {
       if (!check.get("state").asText().equals("KEPT")) {

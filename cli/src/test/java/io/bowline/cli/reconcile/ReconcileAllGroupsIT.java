@@ -42,7 +42,7 @@ final class ReconcileAllGroupsIT {
           shop.bowline
               .consumer(shop.topic, shop.otherGroup)
               .gapStore(JdbcGapStore.in(shop.receiver.pool))
-              .start(mails.handler((one, connection) -> {}));
+              .start(mails.handler((_, _) -> {}));
       shop.startBilling().bill("a");
       Patience.until("both rows", () -> shop.receiver.count("bowline_inbox") == 2);
       Patience.until(

@@ -166,7 +166,7 @@ final class ReconcileHealthyServiceIT {
       case 12 ->
           connectReplica(shop)
               .consumer(shop.topic, shop.otherGroup)
-              .start(openInbox(shop, shop.otherGroup).handler((order, connection) -> {}));
+              .start(openInbox(shop, shop.otherGroup).handler((_, _) -> {}));
       case 14 -> startOlderReplica(shop);
       default -> {}
     }
@@ -236,7 +236,7 @@ final class ReconcileHealthyServiceIT {
   private void placeOrders(Shop shop) {
     shop.append(
         IntStream.range(0, 10)
-            .mapToLong(i -> placed.incrementAndGet())
+            .mapToLong(_ -> placed.incrementAndGet())
             .mapToObj(number -> order(shop, number))
             .toList());
   }

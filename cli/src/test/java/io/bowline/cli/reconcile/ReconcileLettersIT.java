@@ -29,7 +29,7 @@ final class ReconcileLettersIT {
     AtomicInteger taken = new AtomicInteger();
     String reader = TopicSpec.replayGroup(shop.group);
     ReliableConsumer thief =
-        shop.bowline.consumer(shop.deadLetters(), reader).start(letter -> taken.incrementAndGet());
+        shop.bowline.consumer(shop.deadLetters(), reader).start(_ -> taken.incrementAndGet());
     Patience.until("the letters are taken", () -> taken.get() >= count);
     thief.close(Patience.limit());
   }
@@ -116,7 +116,7 @@ final class ReconcileLettersIT {
           shop.bowline
               .consumer(shop.deadLetters(), "failures")
               .gapStore(JdbcGapStore.in(shop.receiver.pool))
-              .start(failures.handler((letter, connection) -> handled.incrementAndGet()));
+              .start(failures.handler((_, _) -> handled.incrementAndGet()));
       shop.startBilling().send("bad").bill("a");
       Patience.until("the letter is handled", () -> handled.get() == 1);
       shop.awaitRecordOf("failures");
@@ -141,7 +141,7 @@ final class ReconcileLettersIT {
   void aLetterThatAnotherListenerMayHaveHandledIsPassed() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       AtomicInteger handled = new AtomicInteger();
-      shop.bowline.consumer(shop.deadLetters(), "failures").start(one -> handled.incrementAndGet());
+      shop.bowline.consumer(shop.deadLetters(), "failures").start(_ -> handled.incrementAndGet());
       shop.startBilling().send("bad").bill("a");
       Patience.until("the letter is handled", () -> handled.get() == 1);
 

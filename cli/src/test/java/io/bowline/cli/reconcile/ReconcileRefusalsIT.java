@@ -132,7 +132,7 @@ final class ReconcileRefusalsIT {
   void aGroupWithoutAnInboxIsRefusedAndGetsNoCopy() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       AtomicInteger calls = new AtomicInteger();
-      shop.start(shop.billing(), order -> calls.incrementAndGet()).send("a");
+      shop.start(shop.billing(), _ -> calls.incrementAndGet()).send("a");
       Patience.until("the order is handled", () -> calls.get() == 1);
       shop.lose("b");
 
@@ -146,7 +146,7 @@ final class ReconcileRefusalsIT {
   void aVersionGuardIsNoInbox() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       JdbcVersionGuard guard = JdbcVersionGuard.in(shop.receiver.pool, shop.group).open();
-      shop.start(shop.billing(), guard.handler((order, connection) -> {})).send("a");
+      shop.start(shop.billing(), guard.handler((_, _) -> {})).send("a");
       Patience.until("a version", () -> shop.receiver.count("bowline_version") > 0);
 
       assertRefused(shop.stopBilling().reconcile(), "version guard", "database-failures.md");
@@ -178,7 +178,7 @@ final class ReconcileRefusalsIT {
           shop.bowline
               .consumer(shop.topic, "billing")
               .gapStore(JdbcGapStore.in(shop.receiver.pool)),
-          inbox.handler((order, connection) -> {}));
+          inbox.handler((_, _) -> {}));
       shop.send("a");
       Patience.until("the tenant's row", () -> north.count("bowline_inbox") == 1);
       shop.stopBilling();

@@ -465,8 +465,8 @@ final class RepairCommandsTest {
         JdbcInbox inbox = JdbcInbox.in(database, "service").open()) {
       bowline.admin().ensure(TopicSpec.of("beans").groups("service"));
       bowline.producer("trade-service").open().send(message).join();
-      try (ReliableConsumer consumer =
-          bowline.consumer("beans", "service").start(inbox.handler((one, connection) -> {}))) {
+      try (ReliableConsumer _ =
+          bowline.consumer("beans", "service").start(inbox.handler((_, _) -> {}))) {
         Patience.until("it is processed", () -> broker.unaccepted("beans", "service") == 0);
       }
     }

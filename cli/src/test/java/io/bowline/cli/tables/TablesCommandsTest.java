@@ -106,7 +106,7 @@ final class TablesCommandsTest {
               JdbcInbox.in(database, group)
                   .purgeByHand()
                   .open()
-                  .handler((message, connection) -> {}))
+                  .handler((_, _) -> {}))
           .ledger()
           .orElseThrow()
           .recordGroup("beans", group, null, Duration.ZERO);
@@ -136,7 +136,7 @@ final class TablesCommandsTest {
 
   @Test
   void ofARunningGroupOnlyANamedStoreThatIsStatedToBeUnusedIsRemoved() {
-    var _ = bowline.consumer("beans", "old").start(message -> {});
+    var _ = bowline.consumer("beans", "old").start(_ -> {});
     Patience.until(
         "it has joined", () -> bowline.admin().hasMembers("beans", "old").value().orElseThrow());
     assertRefused(removeGroup("old"), "has a running consumer");

@@ -367,7 +367,7 @@ final class BrokerCommandsTest {
         bowline
             .consumer("beans", "service")
             .deadLetters("dead")
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("no such bean");
             })) {
       // A consumer that is closed earlier leaves the message to the next one.

@@ -280,7 +280,7 @@ final class CommandLineKafkaIT {
             bowline
                 .consumer(topic, "service")
                 .deadLetters(dead)
-                .start(message -> {
+                .start(_ -> {
                   throw new Unprocessable("no such bean");
                 })) {
       // A consumer that is closed earlier leaves the message to the next one.

@@ -85,12 +85,12 @@ final class FindCommandTest {
   void aMessageIsAppliedIfAGroupHasRecordedItsIdHeader() {
     try (ReliableProducer shop = orders.bowline.producer("shop").open();
         JdbcInbox inbox = JdbcInbox.in(orders.database, orders.billing).open();
-        ReliableConsumer billing =
+        ReliableConsumer _ =
             orders
                 .bowline
                 .consumer(orders.topic, orders.billing)
                 .idHeader("event")
-                .start(inbox.handler((order, connection) -> {}))) {
+                .start(inbox.handler((_, _) -> {}))) {
       shop.send(Message.to(orders.topic).key("anna").id("a").header("event", "17")).join();
       Patience.until(
           "it is acknowledged",
@@ -99,7 +99,7 @@ final class FindCommandTest {
     assertEquals(List.of("a ACKNOWLEDGED", "a APPLIED"), places(orders.find("--id=a", "--json")));
     assertEquals(
         List.of("a ACKNOWLEDGED", "a APPLIED"), places(orders.find("--key=anna", "--json")));
-    broker.lose(orders.topic, message -> true);
+    broker.lose(orders.topic, _ -> true);
     assertTrue(orders.find("--id=a").out().contains("give --id HEADER=VALUE"));
     assertEquals(List.of("event=17 APPLIED"), places(orders.find("--id=event=17", "--json")));
   }

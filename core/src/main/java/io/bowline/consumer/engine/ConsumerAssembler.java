@@ -556,7 +556,7 @@ public final class ConsumerAssembler {
             (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
             maxBusyMembers ->
                 new ScalingConstraints(
-                    broker.transport().capability(Growable.class).map(any -> settings.topic()),
+                    broker.transport().capability(Growable.class).map(_ -> settings.topic()),
                     compatibility.holdsConnectionDuringCalls(),
                     maxBusyMembers,
                     Math.max(1, busyResourceCount.getAsInt()),

@@ -385,7 +385,7 @@ public final class ReceiveEngine
   private boolean awaitCloseRequest(Duration timeout) {
     try {
       return parts.machine().await(closeRequested, timeout);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       log.warn(
           "The polling thread of consumer {} of {} was interrupted, which is ignored: it is ended"
               + " by close() alone",

@@ -105,7 +105,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   Optional<RequiredStore> findStoreForcingLeave() {
     return storeOutageDetector
         .findUnreachableStore(this::currentStallState)
-        .filter(lost -> mayReturnMessages() && canStayOutOfGroup());
+        .filter(_ -> mayReturnMessages() && canStayOutOfGroup());
   }
 
   private RequiredStore.StalledConsumerState currentStallState() {
@@ -226,7 +226,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
         subscriptionState.isPrefetching()
             ? timeout
             : Collections.min(List.of(timeout, settings.leaveWithin()));
-    runLoggingFailure(() -> finishBeforeLeaving(lane -> true, finishing));
+    runLoggingFailure(() -> finishBeforeLeaving(_ -> true, finishing));
     closed = true;
     List<InFlightMessage> arrived = heldMessages.listMessages();
     List<AssignedLaneState> leaving = heldMessages.closeAllLanes();
@@ -299,7 +299,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     boolean mayReturn = mayReturnMessages();
     Optional<RequiredStore> failed =
         GapStoreDependency.of(settings.gaps())
-            .filter(store -> subscriptionState.gapTracker().hasFailedClaim());
+            .filter(_ -> subscriptionState.gapTracker().hasFailedClaim());
     failed.ifPresent(storeOutageDetector::startWaitingFor);
     dropAllLanes();
     monitor.onSubscriptionFailed(failure, heldMessages);

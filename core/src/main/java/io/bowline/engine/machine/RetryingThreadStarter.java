@@ -84,7 +84,7 @@ final class RetryingThreadStarter {
                 + ThrottledLog.NOTICE,
             noThread);
       }
-    } catch (RuntimeException | Error notLogged) {
+    } catch (RuntimeException | Error _) {
       // The task is queued, so its submitter must not see a failure.
     }
   }
@@ -110,7 +110,7 @@ final class RetryingThreadStarter {
     try {
       DELAYED_EXECUTOR.execute(task);
       return true;
-    } catch (OutOfMemoryError scarce) {
+    } catch (OutOfMemoryError _) {
       return false;
     }
   }

@@ -68,7 +68,7 @@ public final class TracingAgent {
   private static @Nullable AgentContextSwitcher findAgentContexts() {
     try {
       Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
-    } catch (ClassNotFoundException | LinkageError noAgent) {
+    } catch (ClassNotFoundException | LinkageError _) {
       return null;
     }
     try {
@@ -112,7 +112,7 @@ public final class TracingAgent {
     private static Class<?> loadInstrumentationUtil() throws ClassNotFoundException {
       try {
         return Class.forName("io.opentelemetry.api.impl.InstrumentationUtil");
-      } catch (ClassNotFoundException olderApi) {
+      } catch (ClassNotFoundException _) {
         return Class.forName("io.opentelemetry.api.internal.InstrumentationUtil");
       }
     }

@@ -270,7 +270,7 @@ public final class GapDetector {
    */
   public void discardSuspectedGaps(long nowMillis) {
     openGaps.voidSuspectedRanges();
-    keyGapDetector.reportOverdue(nowMillis, (id, range) -> {});
+    keyGapDetector.reportOverdue(nowMillis, (_, _) -> {});
   }
 
   /** The gaps among the {@link #takeGapEvents}, whether found or changed. */
@@ -307,7 +307,7 @@ public final class GapDetector {
    * the broker had until now has arrived.
    */
   public List<Silence> takeSilentProducers(long nowMillis) {
-    return takeSilentProducers(nowMillis, lane -> true);
+    return takeSilentProducers(nowMillis, _ -> true);
   }
 
   /** Producers that stopped without being closed, in lanes that were read to their ends. */
@@ -441,7 +441,7 @@ public final class GapDetector {
       ChainState state = chain.hasUnsavedChanges ? chain.stateToSave() : null;
       if (state != null) {
         chain.hasUnsavedChanges = false;
-        changed.computeIfAbsent(chain.lane, lane -> new ArrayList<>()).add(state);
+        changed.computeIfAbsent(chain.lane, _ -> new ArrayList<>()).add(state);
       }
     }
     chainsToSave.clear();

@@ -54,7 +54,7 @@ final class KeyNumberGapDetector {
    * ends with the assignment.
    */
   private long saltOfLane(int lane) {
-    return saltByLane.computeIfAbsent(lane, fresh -> - ++assignmentCount);
+    return saltByLane.computeIfAbsent(lane, _ -> - ++assignmentCount);
   }
 
   private void trackMissingNumbers(

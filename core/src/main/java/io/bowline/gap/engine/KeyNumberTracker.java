@@ -25,8 +25,8 @@ final class KeyNumberTracker {
           MissingRange.suspectedRange(nextExpectedNumber, sequence - 1, nowMillis)
               .asKnownStoredAt(nowMillis));
     }
-    missingRanges.removeNumbers(sequence, sequence, arrived -> {});
-    missingRanges.removeNumbers(number.firstVoided(), number.lastVoided(), voided -> {});
+    missingRanges.removeNumbers(sequence, sequence, _ -> {});
+    missingRanges.removeNumbers(number.firstVoided(), number.lastVoided(), _ -> {});
     nextExpectedNumber = Math.max(nextExpectedNumber, sequence + 1);
   }
 

@@ -147,7 +147,7 @@ public record HandlerStores(
         Function<Received, String> databaseOf,
         Function<Received, String> bulkheadOf,
         int maxDatabases) {
-      this(databaseOf, bulkheadOf, maxDatabases, name -> Optional.empty());
+      this(databaseOf, bulkheadOf, maxDatabases, _ -> Optional.empty());
     }
   }
 
@@ -206,7 +206,7 @@ public record HandlerStores(
     return routing != null
         ? routing.lettersIn.apply(databaseName)
         : Optional.ofNullable(database)
-            .filter(any -> databaseName.isEmpty())
+            .filter(_ -> databaseName.isEmpty())
             .map(Database::letters);
   }
 

@@ -32,7 +32,7 @@ public final class BinaryHeaderCodec {
     try {
       byte[] value = HexFormat.of().parseHex(new String(stored, from, stored.length - from, UTF_8));
       return isText(value) ? stored : value;
-    } catch (IllegalArgumentException noHex) {
+    } catch (IllegalArgumentException _) {
       return stored;
     }
   }

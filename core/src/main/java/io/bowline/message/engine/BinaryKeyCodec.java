@@ -38,7 +38,7 @@ public final class BinaryKeyCodec {
     try {
       return Optional.of(HexFormat.of().parseHex(key, HEX_PREFIX.length(), key.length()))
           .filter(bytes -> toText(bytes).equals(key));
-    } catch (IllegalArgumentException noHex) { // another program kept the header with a new key
+    } catch (IllegalArgumentException _) { // another program kept the header with a new key
       return Optional.empty();
     }
   }

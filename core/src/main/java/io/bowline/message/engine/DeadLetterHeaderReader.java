@@ -29,7 +29,7 @@ public final class DeadLetterHeaderReader {
     try {
       String count = letter.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
       return Math.max(0, Integer.parseInt(count));
-    } catch (NumberFormatException garbled) {
+    } catch (NumberFormatException _) {
       return 0;
     }
   }
@@ -44,7 +44,7 @@ public final class DeadLetterHeaderReader {
     try {
       return Optional.of(
           matchesTimeTemplate(text) ? parseTimeByTemplate(text) : Instant.parse(text));
-    } catch (DateTimeException garbled) {
+    } catch (DateTimeException _) {
       return Optional.empty();
     }
   }

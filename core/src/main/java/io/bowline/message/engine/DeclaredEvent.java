@@ -115,7 +115,7 @@ public final class DeclaredEvent {
   public static Optional<DeclaredEvent> ifValid(Class<?> type) {
     try {
       return of(type);
-    } catch (IllegalArgumentException wrong) {
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
   }
@@ -315,7 +315,7 @@ public final class DeclaredEvent {
     String resolved;
     try {
       resolved = topic.contains("${") ? placeholderResolver.apply(topic) : topic;
-    } catch (IllegalArgumentException unresolved) {
+    } catch (IllegalArgumentException _) {
       resolved = topic;
     }
     if (resolved.isBlank() || resolved.contains("${")) {

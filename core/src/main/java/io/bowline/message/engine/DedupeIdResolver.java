@@ -40,7 +40,7 @@ public record DedupeIdResolver(@Nullable String idHeader) {
    * message is a duplicate also if a store knows this id.
    */
   public Optional<String> formerDedupeIdOf(Received message) {
-    return message.formerId().filter(former -> dedupeIdOf(message).equals(message.id()));
+    return message.formerId().filter(_ -> dedupeIdOf(message).equals(message.id()));
   }
 
   private static boolean hasReplacementCharacter(String value) {

@@ -128,7 +128,7 @@ public final class EarlierLetterHeaders {
   private static int parseCount(@Nullable String count) {
     try {
       return count == null ? 1 : Math.max(1, Integer.parseInt(count));
-    } catch (NumberFormatException garbled) {
+    } catch (NumberFormatException _) {
       return 1;
     }
   }

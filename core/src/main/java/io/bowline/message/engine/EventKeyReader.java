@@ -113,7 +113,7 @@ record EventKeyReader(Class<?> eventClass, String property, AccessibleObject met
   boolean isMissingIn(Object event) {
     try {
       return valueIn(event) == null;
-    } catch (ReflectiveOperationException failure) {
+    } catch (ReflectiveOperationException _) {
       return true;
     }
   }

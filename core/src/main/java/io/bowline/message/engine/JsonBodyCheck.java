@@ -127,7 +127,7 @@ public final class JsonBodyCheck {
       return field.trySetAccessible()
           && Arrays.asList(unset, Optional.empty(), List.of(), Set.of(), Map.of())
               .contains(field.get(event));
-    } catch (IllegalAccessException unreadable) {
+    } catch (IllegalAccessException _) {
       return false;
     }
   }

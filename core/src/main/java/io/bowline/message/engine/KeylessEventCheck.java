@@ -32,7 +32,7 @@ public final class KeylessEventCheck {
 
   private synchronized void checkNewClass(String name, boolean hasKey, String topic) {
     List<String> keyless =
-        unreportedKeylessClassesByTopic.computeIfAbsent(topic, any -> new ArrayList<>());
+        unreportedKeylessClassesByTopic.computeIfAbsent(topic, _ -> new ArrayList<>());
     if (hasKey) {
       keyedClassByTopic.putIfAbsent(topic, name);
     } else {

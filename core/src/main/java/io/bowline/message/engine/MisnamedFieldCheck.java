@@ -216,7 +216,7 @@ public final class MisnamedFieldCheck {
     EventFieldMapping mapping;
     try {
       mapping = introspector.apply(type);
-    } catch (RuntimeException unwritable) {
+    } catch (RuntimeException _) {
       return ReadClass.OPAQUE; // a receiver need not be able to write its class
     }
     Set<String> names = mapping.readProperties().orElse(Set.of(EventFieldMapping.ANY_PROPERTY));

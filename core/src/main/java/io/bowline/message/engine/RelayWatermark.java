@@ -80,7 +80,7 @@ public record RelayWatermark(String topic, List<ConfirmedNumbers> chains) {
           }
         }
       }
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
     return topic.isEmpty() || chains.isEmpty()

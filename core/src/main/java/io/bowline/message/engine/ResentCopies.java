@@ -68,7 +68,7 @@ public final class ResentCopies {
   private static Optional<String> decode(String text) {
     try {
       return Optional.of(StampParser.percentDecode(text));
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
   }

@@ -177,7 +177,7 @@ public final class StampCodec {
     }
     try {
       return converter.apply(StampParser.of(value, VERSION.length() + 1));
-    } catch (IllegalArgumentException garbled) {
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
   }

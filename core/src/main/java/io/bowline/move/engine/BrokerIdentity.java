@@ -52,7 +52,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
           .admin()
           .cluster()
           .map(cluster -> of(broker.config().address(), cluster));
-    } catch (UnsupportedOperationException noAdmin) {
+    } catch (UnsupportedOperationException _) {
       return Optional.empty(); // a transport without an admin can still send and receive
     }
   }
@@ -130,7 +130,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
     int port = Integer.parseInt(local.group(2));
     try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return socket.isBound();
-    } catch (IOException inUse) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -107,7 +107,7 @@ public final class ConsumerBrokerChangeHold {
     this.placementCheck =
         TopicBrokerPlacementCheck.of(
             broker,
-            laneStorePlacements.or(() -> inboxPlacements.filter(any -> !broker.isInMemory())),
+            laneStorePlacements.or(() -> inboxPlacements.filter(_ -> !broker.isInMemory())),
             owner,
             deadLetterAndShedTopics);
     this.broker = broker;
@@ -247,7 +247,7 @@ public final class ConsumerBrokerChangeHold {
               .orElseGet(() -> Objects.requireNonNull(withoutPlacement.get()));
       if (NOT_HELD.equals(withoutPlacement.get()) || !newGroupHold.mayEndSoon()) {
         next.reason
-            .filter(any -> !next.reason.equals(loggedReason))
+            .filter(_ -> !next.reason.equals(loggedReason))
             .ifPresent(why -> log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), why));
         loggedReason = next.reason;
       }
@@ -356,7 +356,7 @@ public final class ConsumerBrokerChangeHold {
       long left = broker.transport().admin().backlog(spec.topic(), spec.group()).messages();
       consecutiveChecksWithBacklog = left == 0 ? 0 : consecutiveChecksWithBacklog + 1;
       return consecutiveChecksWithBacklog < BACKLOG_CHECKS_TO_REJOIN;
-    } catch (TransportException uncounted) {
+    } catch (TransportException _) {
       return false;
     }
   }

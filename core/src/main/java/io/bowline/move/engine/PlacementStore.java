@@ -35,7 +35,7 @@ public interface PlacementStore {
       @Nullable Object store, TopicBrokerPlacement.GroupOrOutbox owner) {
     try {
       return of(store).filter(placements -> !placements.read(owner).isEmpty()).isPresent();
-    } catch (RuntimeException unreadable) {
+    } catch (RuntimeException _) {
       return false;
     }
   }

@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 public interface RelayBrokerChangeHold {
   /** For an outbox that records no broker. */
-  RelayBrokerChangeHold NONE = topic -> {};
+  RelayBrokerChangeHold NONE = _ -> {};
 
   /** Returns the hold that suits the store and the broker, without a request to either. */
   static RelayBrokerChangeHold of(

@@ -119,7 +119,7 @@ final class RelayPlacementHold implements RelayBrokerChangeHold {
     }
     try {
       var _ = machine.await(identityRequestDone, maxWait);
-    } catch (InterruptedException closing) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

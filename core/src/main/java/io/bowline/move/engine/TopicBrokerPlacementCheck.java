@@ -253,7 +253,7 @@ final class TopicBrokerPlacementCheck {
    * date; empty if the check is disabled.
    */
   Optional<TopicBrokerPlacement> readOrRecordPlacement(String topic) {
-    return readOrRecordPlacement(topic, any -> true);
+    return readOrRecordPlacement(topic, _ -> true);
   }
 
   /** As {@link #readOrRecordPlacement(String)}; empty too if a missing record is not allowed. */

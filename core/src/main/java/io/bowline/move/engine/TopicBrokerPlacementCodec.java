@@ -125,7 +125,7 @@ public final class TopicBrokerPlacementCodec {
   }
 
   private Set<String> valuesOf(String name) {
-    return valuesByField.computeIfAbsent(name, absent -> new TreeSet<>());
+    return valuesByField.computeIfAbsent(name, _ -> new TreeSet<>());
   }
 
   private String requireValue(String name) {

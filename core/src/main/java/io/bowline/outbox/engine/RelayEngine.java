@@ -153,7 +153,7 @@ public final class RelayEngine implements AutoCloseable {
     this.unservedOutboxCheck =
         new UnservedOutboxCheck(
             PlacementStore.of(store)
-                .filter(any -> !settings.producer().broker().isInMemory())
+                .filter(_ -> !settings.producer().broker().isInMemory())
                 .map(PlacementStore::inspector),
             store.name(),
             outboxLabel,
@@ -165,7 +165,7 @@ public final class RelayEngine implements AutoCloseable {
         new OutboxAgeMeters(settings.registry(), outboxLabel, backlogCounter.lastCount());
     this.senderPool =
         machine.pool(
-            MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
+            MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, _) -> late.run());
     this.brokerChangeHold =
         RelayBrokerChangeHold.of(
             settings.producer().broker(), PlacementStore.of(store), store.name(), outboxLabel);
@@ -297,7 +297,7 @@ public final class RelayEngine implements AutoCloseable {
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(appendListener));
     leaseRenewer.execute(leases::renewUntilStopped);
     readerExecutor.execute(() -> reader.readUntilStopped(relayLog::logReadFailure));
-    var unusedExpiries =
+    var _ =
         Threads.repeat(
             timer,
             leaseDuration.dividedBy(EXPIRY_CHECKS_PER_LEASE),
@@ -592,10 +592,10 @@ public final class RelayEngine implements AutoCloseable {
     try {
       machine.get(CompletableFuture.allOf(leaving), timeout);
       return true;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
-    } catch (ExecutionException | TimeoutException late) {
+    } catch (ExecutionException | TimeoutException _) {
       log.warn(
           "Relay {} of outbox {} closes with messages in flight: they stay in the outbox, and may"
               + " be sent twice",

@@ -209,7 +209,7 @@ final class RelayShutdownDrain {
       machine.get(
           CompletableFuture.runAsync(() -> store.leave(relayId), storeExecutor),
           Collections.max(List.of(timeLeft, MIN_DEREGISTER_TIMEOUT)));
-    } catch (InterruptedException again) {
+    } catch (InterruptedException _) {
       interrupted = true;
     } catch (ExecutionException | TimeoutException failure) {
       log.warn(
@@ -273,7 +273,7 @@ final class RelayShutdownDrain {
   private boolean sleepUnlessEnded(Duration length) {
     try {
       return !machine.await(drainEnded, length);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -282,7 +282,7 @@ final class RelayShutdownDrain {
   private <T> Optional<T> awaitResult(Duration timeout, CompletableFuture<T> call) {
     try {
       return Optional.of(machine.get(call, timeout));
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException failure) {
       log.debug("Relay {} of outbox {} goes on closing", relayId, outboxLabel, failure);

@@ -246,7 +246,7 @@ final class RelayWatermarkPublisher {
                 .toString();
         send(new Outgoing(id, side, 0, null, Map.of(Watermark.HEADER, header), new byte[0]));
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException failure) {
       logFailure(topic, failure);
@@ -308,7 +308,7 @@ final class RelayWatermarkPublisher {
     }
     try {
       broker.machine().get(last, Durations.min(timeout, CLOSE_TIMEOUT));
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {
       log.debug("The next relay of outbox {} publishes its last watermarks", outboxLabel, late);

@@ -32,7 +32,7 @@ record HeldMessageSender(
     submitter.admitIfAllTopicsExist(sends, startNanos - blockNanosUsedUp);
     try {
       batch.result().get(timeout.toNanos() - (clock.nanos() - startNanos), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException unconfirmed) {
       log.debug("A commit has not got all its confirms", unconfirmed);

@@ -68,7 +68,7 @@ final class KeyNumberAssigner {
         toLanes.accept(sends);
       }
       return numbered;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return rejectAll(sends, INTERRUPTED_REASON, null);
     } finally {

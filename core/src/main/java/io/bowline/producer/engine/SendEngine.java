@@ -319,7 +319,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     try {
       CompletableFuture.allOf(completionFuturesOf(open))
           .get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException unconfirmed) {
       log.debug("A flush ended with sends that are not confirmed", unconfirmed);

@@ -268,7 +268,7 @@ final class SendSubmitter {
         lookUpLaneWithRetries(send, startNanos);
         return true;
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       refusal = INTERRUPTED_REFUSAL;
     }
@@ -300,7 +300,7 @@ final class SendSubmitter {
     Refusal refusal;
     try {
       refusal = admission.awaitWindowEntry(send, startNanos);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       refusal = INTERRUPTED_REFUSAL;
     }
@@ -338,7 +338,7 @@ final class SendSubmitter {
         sends.forEach(one -> one.lane().offer(one));
         return;
       }
-      byLane.computeIfAbsent(send.lane(), lane -> new ArrayList<>()).add(send);
+      byLane.computeIfAbsent(send.lane(), _ -> new ArrayList<>()).add(send);
     }
     byLane.forEach(LaneSend.OwningLane::offer);
   }

@@ -193,7 +193,7 @@ final class GroupProgress {
   private ChainReconciliation numbersOf(KnownChain chain) {
     return numbersByChain.computeIfAbsent(
         chain.id,
-        id -> ChainReconciliation.of(NumberRangeSet.between(1, Long.MAX_VALUE - 1), chain.state));
+        _ -> ChainReconciliation.of(NumberRangeSet.between(1, Long.MAX_VALUE - 1), chain.state));
   }
 
   private Gap gapOf(SentChain id, long number) {

@@ -3,7 +3,7 @@ package io.bowline.repair.engine;
 
 /** Receives the progress of a long run, on its thread. If it throws, the run ends. */
 public interface Progress {
-  Progress NONE = (step, done, total) -> {};
+  Progress NONE = (_, _, _) -> {};
 
   /**
    * Reports a step.

@@ -133,7 +133,7 @@ public final class Reconciliation {
   public void judgeSpan(Sender sender, long since, long until, Consumer<JudgedMessage> visitor) {
     long end = Math.min(until, beganAt(sender));
     IdSet keptIds = new IdSet();
-    Batch batch = new Batch(sender, (message, judged) -> visitor.accept(judged));
+    Batch batch = new Batch(sender, (_, judged) -> visitor.accept(judged));
     sender
         .kept()
         .forEachPage(
@@ -159,7 +159,7 @@ public final class Reconciliation {
    * and one that it keeps twice gets two.
    */
   public void judgeIds(Sender sender, Collection<String> ids, Consumer<JudgedMessage> visitor) {
-    judgeKept(sender, ids, (message, judged) -> visitor.accept(judged));
+    judgeKept(sender, ids, (_, judged) -> visitor.accept(judged));
   }
 
   private void judgeKept(

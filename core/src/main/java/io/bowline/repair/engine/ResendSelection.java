@@ -110,7 +110,7 @@ public final class ResendSelection {
   }
 
   private OfSender add(Sender sender, long row, String key, String source) {
-    OfSender some = kept.computeIfAbsent(sender, first -> new OfSender());
+    OfSender some = kept.computeIfAbsent(sender, _ -> new OfSender());
     some.rows.add(row);
     isCut |= some.rows.hasOverflowed();
     some.source = source.isEmpty() ? some.source : source;
@@ -118,7 +118,7 @@ public final class ResendSelection {
       some.keys.merge(
           key,
           new OfKey(row, 1),
-          (earlier, one) -> new OfKey(Math.min(earlier.firstRow, row), earlier.messages + 1));
+          (earlier, _) -> new OfKey(Math.min(earlier.firstRow, row), earlier.messages + 1));
     }
     return some;
   }

@@ -194,7 +194,7 @@ public final class Resender {
       try {
         ConfirmedCopy copy = sent.join();
         numbers
-            .computeIfAbsent(copy.chain(), first -> new HashMap<>())
+            .computeIfAbsent(copy.chain(), _ -> new HashMap<>())
             .put(copy.number(), copy.messageId());
         confirmed++;
       } catch (CompletionException failed) {

@@ -59,7 +59,7 @@ final class SentNumberFinder {
     return sent -> {
       if (wantedIds.contains(sent.idColumn())) {
         List<SentNumber> known =
-            numbersById.computeIfAbsent(sent.idColumn(), id -> new ArrayList<>(1));
+            numbersById.computeIfAbsent(sent.idColumn(), _ -> new ArrayList<>(1));
         if (!known.contains(sent)) {
           known.add(sent);
         }

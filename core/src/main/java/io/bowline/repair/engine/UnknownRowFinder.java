@@ -166,7 +166,7 @@ final class UnknownRowFinder {
   private boolean isOwn(String source) {
     return isOwnBySource.computeIfAbsent(
         source,
-        unseen ->
+        _ ->
             group.chains().stream()
                 .filter(chain -> chain.id().source().equals(source))
                 .sorted(Comparator.comparingLong(chain -> -chain.id().epoch()))

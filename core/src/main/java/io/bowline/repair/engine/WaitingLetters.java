@@ -79,19 +79,19 @@ final class WaitingLetters {
       isBeingRead = isBeingRead || admin.holdsUncounted(topic, reader);
       if (waiting == 0 && !isBeingRead) {
         boolean isInService = admin.areQueuesInService(topic, reader).value().orElse(true);
-        return letter -> isInService ? Presence.ABSENT : Presence.UNKNOWN;
+        return _ -> isInService ? Presence.ABSENT : Presence.UNKNOWN;
       }
       long expected = countOpenLetters(topic);
       if (mayReceive && !isBeingRead && waiting != expected) {
         return readIds(topic);
       }
-      return letter -> waiting >= expected ? Presence.PRESENT : Presence.UNKNOWN;
+      return _ -> waiting >= expected ? Presence.PRESENT : Presence.UNKNOWN;
     } catch (TransportException failure) {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
       noteRefusal(topic, failure.getMessage());
-      return letter -> Presence.UNKNOWN;
+      return _ -> Presence.UNKNOWN;
     }
   }
 
@@ -147,7 +147,7 @@ final class WaitingLetters {
                 request,
                 limits,
                 new LetterRecordUpdater(null, broker.state().letterRecords()),
-                step -> {})
+                _ -> {})
             .read(letter -> {
               if (origins.contains(
                   letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, receiver.topic()))) {

@@ -62,7 +62,7 @@ final class DeadLetterCauseCounter {
     CauseStatistics count =
         countsByCause.computeIfAbsent(
             DeadLetterCause.of(letter),
-            cause ->
+            _ ->
                 countsByCause.size() < MAX_COUNTED_CAUSES
                     ? new CauseStatistics(letter.id(), reason)
                     : null);

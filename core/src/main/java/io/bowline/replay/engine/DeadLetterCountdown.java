@@ -70,7 +70,7 @@ final class DeadLetterCountdown {
   void countProcessedRecord(int lane) {
     processedRecordCount++;
     remainingByLane.computeIfPresent(
-        remainingByLane.containsKey(ALL_LANES) ? ALL_LANES : lane, (same, count) -> count - 1);
+        remainingByLane.containsKey(ALL_LANES) ? ALL_LANES : lane, (_, count) -> count - 1);
   }
 
   /**

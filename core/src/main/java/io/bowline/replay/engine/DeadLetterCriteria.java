@@ -15,8 +15,8 @@ public final class DeadLetterCriteria implements Predicate<Received> {
   private static final int MAX_IDS_IN_DESCRIPTION = 100;
 
   private final List<String> descriptions = new ArrayList<>();
-  private Predicate<Received> builtInCondition = letter -> true;
-  private Predicate<Received> userCondition = letter -> true;
+  private Predicate<Received> builtInCondition = _ -> true;
+  private Predicate<Received> userCondition = _ -> true;
   private boolean selectsOneId;
   private boolean hasUserCondition;
 

@@ -81,12 +81,12 @@ public final class DeadLetterOperation {
    */
   public DeadLetterSummary summary() {
     if (request.criteria().runsUserCode()) {
-      return read(letter -> {});
+      return read(_ -> {});
     }
     DeadLetterCauseCounter counts = new DeadLetterCauseCounter();
     scan.allowUnknownPosition();
     return toSummary(
-        counts, scan.readInOnePassIfPossible(countingVisitor(counts, letter -> {}), counts::clear));
+        counts, scan.readInOnePassIfPossible(countingVisitor(counts, _ -> {}), counts::clear));
   }
 
   private Predicate<Received> countingVisitor(
@@ -248,7 +248,7 @@ public final class DeadLetterOperation {
   private DeadLetterPassResult readAndWriteBack(
       DeadLetterCountdown countdown, Predicate<Received> visitor) {
     AtomicBoolean wantsMore = new AtomicBoolean(true);
-    ReplayResultCollector tally = new ReplayResultCollector(request, entry -> {});
+    ReplayResultCollector tally = new ReplayResultCollector(request, _ -> {});
     DeadLetterPassResult pass =
         writeBackAll(
             ReplayRuns.markAsLook(UuidV7Ids.system().next()),

@@ -93,7 +93,7 @@ final class DeadLetterReorderBuffer {
     polled.stream()
         .sorted(Comparator.comparingInt(PolledLetter::ageRank).reversed())
         .forEach(
-            one -> ofKeys.computeIfAbsent(one.keyInLane(), key -> new ArrayDeque<>()).add(one));
+            one -> ofKeys.computeIfAbsent(one.keyInLane(), _ -> new ArrayDeque<>()).add(one));
     Set<Integer> moved = new HashSet<>();
     letters.clear();
     for (PolledLetter place : polled) {

@@ -175,6 +175,6 @@ final class DeadLetterTrimmer {
   }
 
   private End readWhileTimeRemains(BacklogCursor cursor, Predicate<Delivery> visitor) {
-    return BacklogCursorReader.read(cursor, timeBudget::isOver, visitor, done -> {});
+    return BacklogCursorReader.read(cursor, timeBudget::isOver, visitor, _ -> {});
   }
 }

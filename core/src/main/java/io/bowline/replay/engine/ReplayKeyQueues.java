@@ -32,7 +32,7 @@ final class ReplayKeyQueues {
       lettersWithoutKey.add(letter);
       return true;
     }
-    Deque<InFlightDeadLetter> line = lettersByKey.computeIfAbsent(key, fresh -> new ArrayDeque<>());
+    Deque<InFlightDeadLetter> line = lettersByKey.computeIfAbsent(key, _ -> new ArrayDeque<>());
     line.add(letter);
     return line.size() == 1;
   }

@@ -104,7 +104,7 @@ final class ReplayPositionBackup {
       return Optional.empty();
     } catch (ExecutionException failed) {
       return Optional.of(warnOfUnrecordedPosition(String.valueOf(failed.getCause())));
-    } catch (TimeoutException late) {
+    } catch (TimeoutException _) {
       return Optional.of(warnOfUnrecordedPosition("the broker did not answer in time"));
     } catch (RuntimeException failed) {
       return Optional.of(warnOfUnrecordedPosition(failed.toString()));
@@ -119,7 +119,7 @@ final class ReplayPositionBackup {
     try (BacklogCursor cursor =
         positions.browseLastAcknowledged(
             request.topic(), request.readingGroup(), LOOK_BACK_RECORDS)) {
-      if (BacklogCursorReader.read(cursor, time::isOver, this::noteAcknowledgedRecord, done -> {})
+      if (BacklogCursorReader.read(cursor, time::isOver, this::noteAcknowledgedRecord, _ -> {})
           != End.DONE) {
         throw new TimeoutException();
       }

@@ -109,7 +109,7 @@ public record ReplayRequest(
         .stamp()
         .filter(stamp ->
             spellings.ofGroup.stream().map(TopicSpec::replayGroup).anyMatch(stamp.source()::equals))
-        .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+        .map(_ -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
   /**
@@ -249,7 +249,7 @@ public record ReplayRequest(
       Stamp stamp =
           new Stamp(FormerIdSuffix.idForStampOfCopy(letter), source, Long.parseLong(epoch, 16), of);
       return Optional.of(StampCodec.write(stamp));
-    } catch (IllegalArgumentException garbled) { // another client wrote these headers
+    } catch (IllegalArgumentException _) { // another client wrote these headers
       return Optional.empty();
     }
   }

@@ -33,7 +33,7 @@ final class ReplayRoutePreparer {
     this.admin = transport.admin();
     this.request = request;
     this.isLastCopy =
-        queues.map(all -> all.lastCopies(request.topic(), request.group())).orElse(letter -> false);
+        queues.map(all -> all.lastCopies(request.topic(), request.group())).orElse(_ -> false);
   }
 
   /**
@@ -60,9 +60,9 @@ final class ReplayRoutePreparer {
             || (namesGroup && EarlierLetterHeaders.namesTopicOfFailure(letter.headers()));
     return request
         .targetTopic(letter)
-        .filter(topic -> readsTarget)
+        .filter(_ -> readsTarget)
         .flatMap(topic -> refusalsByTopic.computeIfAbsent(topic, this::createRouteOrRefusal))
-        .filter(refusal -> namesGroup); // any other letter may be that of a plain client
+        .filter(_ -> namesGroup); // any other letter may be that of a plain client
   }
 
   /** Whether the listeners of the dead-letter topic need no copy that a replay writes back. */

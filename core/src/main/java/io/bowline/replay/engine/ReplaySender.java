@@ -111,7 +111,7 @@ final class ReplaySender implements AutoCloseable {
     return producer
         .send(request.restrictToGroup(message, letter))
         .thenCombine(
-            producer.send(request.restrictToOtherGroups(message, letter)), (own, others) -> own);
+            producer.send(request.restrictToOtherGroups(message, letter)), (own, _) -> own);
   }
 
   CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {

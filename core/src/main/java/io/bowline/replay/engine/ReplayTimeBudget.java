@@ -53,7 +53,7 @@ final class ReplayTimeBudget {
     try {
       Threads.pause(machine, IDLE_WAIT);
       return true;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -71,7 +71,7 @@ final class ReplayTimeBudget {
           var _ =
               machine.get(send, Duration.ofNanos(deadlineNanos - nowNanos()).plus(DRAIN_TIMEOUT));
           return;
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
           interrupted = true;
           deadlineNanos = isOver() ? deadlineNanos : nowNanos();
         }

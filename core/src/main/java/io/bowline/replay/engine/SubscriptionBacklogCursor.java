@@ -141,7 +141,7 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
   @Override
   public boolean isAtEnd() {
     return countdown.isKnown()
-        ? reader.hasReadAllCounted(lane -> false)
+        ? reader.hasReadAllCounted(_ -> false)
         : reader.isSilentLongEnoughToEnd(lanes.isEmpty());
   }
 

@@ -595,7 +595,7 @@ final class WriteBackReplayPass implements LaneListener {
   private @Nullable LetterSendResult awaitSendResult(Duration timeout) {
     try {
       return machine.poll(sendResults, timeout);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return sendResults.poll();
     }

@@ -100,7 +100,7 @@ public final class RetryEnvelopeCodec {
     Reader in = new Reader(ByteBuffer.wrap(envelope), bytes -> bytes);
     try {
       return readDelivery(in, new byte[0]).lastFields.database;
-    } catch (IllegalArgumentException unreadable) {
+    } catch (IllegalArgumentException _) {
       return "";
     }
   }

@@ -25,7 +25,7 @@ public interface StoredIdReader {
         .flatMap(List::stream)
         .forEach(stored -> {
           visitor.accept(stored.messageId());
-          stored.key().filter(key -> stored.messages() > 1).stream()
+          stored.key().filter(_ -> stored.messages() > 1).stream()
               .flatMap(key -> keys.messages(key, MAX_LISTED).stream())
               .forEach(message -> visitor.accept(message.content().id()));
         });

@@ -109,7 +109,7 @@ public final class MeterSet implements AutoCloseable {
     synchronized (METERS_BY_REGISTRY) {
       try {
         M meter = register.apply(requireNonNull(registry));
-        retainMeter(meter.getId(), null, first -> new ReferenceCountedMeter(meter));
+        retainMeter(meter.getId(), null, _ -> new ReferenceCountedMeter(meter));
         return meter;
       } catch (RuntimeException refused) {
         M unseen = register.apply(new CompositeMeterRegistry());
@@ -197,7 +197,7 @@ public final class MeterSet implements AutoCloseable {
   }
 
   private Map<Meter.Id, ReferenceCountedMeter> metersInUse() {
-    return METERS_BY_REGISTRY.computeIfAbsent(requireNonNull(registry), first -> new HashMap<>());
+    return METERS_BY_REGISTRY.computeIfAbsent(requireNonNull(registry), _ -> new HashMap<>());
   }
 
   private void releaseMeter(MeterReference use) {

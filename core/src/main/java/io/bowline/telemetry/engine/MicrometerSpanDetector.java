@@ -16,7 +16,7 @@ record MicrometerSpanDetector(Class<?> contextKey, Method getSpan, Object noOpSp
       Method getSpan = key.getMethod("getSpan");
       return new MicrometerSpanDetector(
           key, getSpan, getSpan.getReturnType().getField("NOOP").get(null));
-    } catch (ReflectiveOperationException absent) {
+    } catch (ReflectiveOperationException _) {
       return null;
     }
   }

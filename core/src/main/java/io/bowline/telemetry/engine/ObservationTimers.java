@@ -53,7 +53,7 @@ public final class ObservationTimers {
 
   private static AtomicInteger startCountingRemovedMeters(MeterRegistry meters) {
     AtomicInteger removed = new AtomicInteger();
-    meters.config().onMeterRemoved(meter -> removed.incrementAndGet());
+    meters.config().onMeterRemoved(_ -> removed.incrementAndGet());
     return removed;
   }
 

@@ -42,7 +42,7 @@ public final class Watched {
    */
   private static ObservationRegistry newFallbackRegistry() {
     ObservationRegistry registry = ObservationRegistry.create();
-    registry.observationConfig().observationHandler(context -> true);
+    registry.observationConfig().observationHandler(_ -> true);
     return registry;
   }
 

@@ -30,7 +30,7 @@ public final class ConcurrentTopicTasks {
 
   private ConcurrentTopicTasks(List<TopicTask> tasks) {
     this.tasks = tasks;
-    this.reportsByTask = tasks.stream().<List<Runnable>>map(any -> new ArrayList<>()).toList();
+    this.reportsByTask = tasks.stream().<List<Runnable>>map(_ -> new ArrayList<>()).toList();
   }
 
   /**

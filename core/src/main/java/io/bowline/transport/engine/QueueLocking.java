@@ -14,7 +14,7 @@ public interface QueueLocking {
   static boolean isKnownOf(Transport transport) {
     try {
       return transport.capability(QueueLocking.class).isPresent();
-    } catch (TransportException unreachable) {
+    } catch (TransportException _) {
       return false;
     }
   }

@@ -31,7 +31,7 @@ public final class RefusedConnectRetrier {
         }
         try {
           Threads.pause(Machine.REAL, PAUSE);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException _) {
           Thread.currentThread().interrupt();
           throw failure;
         }

@@ -80,7 +80,7 @@ public final class SlowJvmConnectRetrier {
             atHalf
                 .thenCombine(
                     nearEnd, (before, after) -> after - before >= STILL_STARTING_CLASS_COUNT)
-                .exceptionally(unknown -> false)
+                .exceptionally(_ -> false)
                 .getNow(false);
         if (!starting
             || failure.verdict() != Verdict.UNKNOWN

@@ -22,7 +22,7 @@ public final class TransportCapabilityLookup {
   public static final LossFacts DEFAULT_LOSS_FACTS = new LossFacts() {};
 
   public static final GroupStarting NO_GROUP_STARTING =
-      (spec, time) -> {
+      (spec, _) -> {
         throw new TransportException(
             Verdict.REFUSED,
             "This transport cannot choose where group %s of topic %s starts: leave out fromNewest() and from(time)"

@@ -82,7 +82,7 @@ public final class WrongBrokerKindDetector {
           break;
         }
       }
-    } catch (IOException closedOrSilent) {
+    } catch (IOException _) {
       return answer.flip();
     }
     return answer.flip();

@@ -149,7 +149,7 @@ class ConsumerBacklogTest {
           alerts.add(alert);
           try {
             new CountDownLatch(1).await();
-          } catch (InterruptedException ended) {
+          } catch (InterruptedException _) {
             interrupted.countDown();
           }
         });

@@ -53,7 +53,7 @@ class BatchesAcrossKeysTest {
   private final List<String> calls = new CopyOnWriteArrayList<>();
   private final List<Received> done = new CopyOnWriteArrayList<>();
   private final Semaphore held = new Semaphore(0);
-  private volatile BatchHandler work = messages -> {};
+  private volatile BatchHandler work = _ -> {};
   private @Nullable ReliableConsumer consumer;
 
   @AfterEach
@@ -201,7 +201,7 @@ class BatchesAcrossKeysTest {
     deliver(member, "a1 b1 b2 c1");
     awaitCount(member, 2);
     assertEquals(Set.of("a1", "c1"), Set.copyOf(member.accepted()));
-    work = messages -> {};
+    work = _ -> {};
     awaitCount(member, 4);
     assertEquals(List.of("b1", "b2"), member.accepted().subList(2, 4));
   }
@@ -273,13 +273,13 @@ class BatchesAcrossKeysTest {
     builder.retry(Retry.attempts(1)).deadLetters("dead");
     builder.circuitBreaker(CircuitBreaker.after(3).backoff(soon, soon));
     work =
-        messages -> {
+        _ -> {
           throw new Exception("made by the test");
         };
     ScriptedSubscription member = start(16);
     deliver(member, keys(32));
     Await.until("it probes", () -> calls.size() > 40);
-    work = messages -> {};
+    work = _ -> {};
     awaitCount(member, 32);
     assertEquals(32, done.size());
   }
@@ -288,7 +288,7 @@ class BatchesAcrossKeysTest {
   void theBatchOfALostLaneIsNotSplitAndItsKeysWaitForItsEnd() throws InterruptedException {
     builder.concurrency(2);
     work =
-        messages -> {
+        _ -> {
           if (calls.size() == 1) {
             held.acquire();
             throw new Exception("made by the test");
@@ -308,7 +308,7 @@ class BatchesAcrossKeysTest {
   @Test
   void aFailedBatchOfALostLaneFreesAllItsKeys() throws InterruptedException {
     work =
-        messages -> {
+        _ -> {
           if (calls.size() == 1) {
             held.acquire();
             throw new Exception("made by the test");
@@ -368,7 +368,7 @@ class BatchesAcrossKeysTest {
   @Test
   void aBatchThatNamesAMessageThatItDoesNotHaveFailsAsAWhole() throws InterruptedException {
     work =
-        messages -> {
+        _ -> {
           if (calls.size() == 1) {
             throw new FailedInBatch("unknown", "99", new Exception("once"));
           }
@@ -381,7 +381,7 @@ class BatchesAcrossKeysTest {
 
   @Test
   void closingNamesAllMessagesOfARunningBatch() throws InterruptedException {
-    work = messages -> held.acquire();
+    work = _ -> held.acquire();
     ScriptedSubscription member = start(3);
     deliver(member, "a1 b1 c1 d1");
     Await.until("it is running", () -> calls.size() == 1);
@@ -418,7 +418,7 @@ class BatchesAcrossKeysTest {
     builder.concurrency(8).maxInMemory(600, 1 << 20);
     ScriptedSubscription member = start(20);
     List<List<String>> sent = new ArrayList<>();
-    IntStream.range(0, 200).forEach(key -> sent.add(new ArrayList<>()));
+    IntStream.range(0, 200).forEach(_ -> sent.add(new ArrayList<>()));
     for (int i = 0; i < 3_000; i++) {
       int key = random.nextBoolean() ? 0 : random.nextInt(200);
       sent.get(key).add("" + i);

@@ -35,7 +35,7 @@ class ConsumerBatchesTest {
   /** The first batch of each setup waits here, so that what follows it gathers. */
   private final Semaphore gate = new Semaphore(0);
 
-  private volatile Predicate<List<String>> poisoned = batch -> false;
+  private volatile Predicate<List<String>> poisoned = _ -> false;
   private volatile Exception failure = new Exception("made by the test");
   private @Nullable ReliableConsumer consumer;
 
@@ -160,7 +160,7 @@ class ConsumerBatchesTest {
     awaitAccepted(member, "0", "1");
     Await.until("it is tried on", () -> batches.stream().filter(List.of("2")::equals).count() > 4);
     assertEquals(List.of("0", "1"), member.accepted());
-    poisoned = batch -> false;
+    poisoned = _ -> false;
     awaitAccepted(member, "0", "1", "2", "3");
   }
 
@@ -177,7 +177,7 @@ class ConsumerBatchesTest {
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
     member.deliver("k", "0 again");
     ConsumerFixture.turns(member, 2);
-    poisoned = batch -> batches.size() == 1;
+    poisoned = _ -> batches.size() == 1;
     gate.release();
     awaitAccepted(member, "0 again");
     assertEquals(List.of(List.of("0"), List.of("0 again")), batches);
@@ -186,7 +186,7 @@ class ConsumerBatchesTest {
 
   @Test
   void manyKeysKeepTheirOrderWhateverFails() throws InterruptedException {
-    poisoned = batch -> batches.size() % 7 == 3 && batches.size() < 100;
+    poisoned = _ -> batches.size() % 7 == 3 && batches.size() < 100;
     consumer = fixture.builder.concurrency(8).startBatches(10, this::handle);
     gate.release();
     ScriptedSubscription member = fixture.broker.nextSubscription();
@@ -208,7 +208,7 @@ class ConsumerBatchesTest {
     List<List<String>> values = new CopyOnWriteArrayList<>();
     consumer =
         fixture.builder.startBatches(
-            4, BatchHandler.typed(Codec.text(), (texts, messages) -> values.add(texts)));
+            4, BatchHandler.typed(Codec.text(), (texts, _) -> values.add(texts)));
     ScriptedSubscription member = fixture.broker.nextSubscription();
     deliverTogether(member, "a", "b");
     awaitAccepted(member, "a", "b");

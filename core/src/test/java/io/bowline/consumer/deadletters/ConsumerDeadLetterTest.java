@@ -227,7 +227,7 @@ class ConsumerDeadLetterTest {
         new ConsumerBuilder(fixture.broker.connected(), "orders", "misdirected")
             .deadLetters("nowhere");
     TransportException reported =
-        assertThrows(TransportException.class, () -> builder.start(message -> {}));
+        assertThrows(TransportException.class, () -> builder.start(_ -> {}));
     assertTrue(String.valueOf(reported.getMessage()).contains("nowhere"));
     Await.until("no thread is left", () -> threads("bowline-poll-misdirected") == 0);
   }

@@ -73,7 +73,7 @@ class ConsumerParkingTest {
     CompletableFuture<Thread> handler = new CompletableFuture<>();
     ConsumerBuilder builder = fixture.builder.deadLetters("dead").parkKey().concurrency(1);
     try (ReliableConsumer consumer =
-        builder.start(message -> {
+        builder.start(_ -> {
           handler.complete(Thread.currentThread());
           throw new Unprocessable("no such bean");
         })) {

@@ -78,7 +78,7 @@ class RefusedDeadLetterTest {
     fixture.builder.deadLetters("dead");
     fixture.fail("a", new Unprocessable("no such bean"));
     fixture.broker.sending(
-        sent -> CompletableFuture.failedFuture(TransportException.ofMessage("Too large.", null)));
+        _ -> CompletableFuture.failedFuture(TransportException.ofMessage("Too large.", null)));
     fixture.start().deliver("k", "a");
     Await.until("it is logged", () -> !reported.list.isEmpty());
     log.detachAppender(reported);

@@ -211,10 +211,10 @@ class ConsumerDedupeTest {
     CompletableFuture<Void> returned = new CompletableFuture<>();
     fixture.builder.dedupe(store);
     ReliableConsumer consumer =
-        fixture.builder.start(message -> {
+        fixture.builder.start(_ -> {
           try {
             new CompletableFuture<Void>().get();
-          } catch (InterruptedException swallowed) {
+          } catch (InterruptedException _) {
             returned.complete(null);
           }
         });
@@ -230,7 +230,7 @@ class ConsumerDedupeTest {
   void aStageIsDoneOnceItCompletedAndReleasedIfItFailed() throws InterruptedException {
     CompletableFuture<Void> stage = new CompletableFuture<>();
     fixture.builder.dedupe(store).deadLetters("dead");
-    try (ReliableConsumer consumer =
+    try (ReliableConsumer _ =
         fixture.builder.startAsync(message ->
             message.text().equals("a1")
                 ? stage
@@ -253,7 +253,7 @@ class ConsumerDedupeTest {
     fixture.builder.dedupe(store);
     IllegalStateException refused =
         assertThrows(
-            IllegalStateException.class, () -> fixture.builder.startBatches(2, batch -> {}));
+            IllegalStateException.class, () -> fixture.builder.startBatches(2, _ -> {}));
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("one by one"), said);
   }
@@ -293,7 +293,7 @@ class ConsumerDedupeTest {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     Connected measured = fixture.broker.connected().telemetry(Telemetry.NONE.meters(registry));
     ReliableConsumer consumer =
-        new ConsumerBuilder(measured, "orders", "billing").dedupe(store).start(message -> {});
+        new ConsumerBuilder(measured, "orders", "billing").dedupe(store).start(_ -> {});
     try (consumer) {
       Gauge unreachable = registry.get("bowline.consumer.store.unreachable").gauge();
       assertEquals(0, unreachable.value());

@@ -97,7 +97,7 @@ class ConsumerWindowTest {
 
   @SuppressWarnings("try") // a consumer runs while the block does
   private void starts() throws InterruptedException {
-    try (ReliableConsumer consumer = fixture.builder.start(new One())) {
+    try (var _ = fixture.builder.start(new One())) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       awaitAccepted(member, "a1");
@@ -141,7 +141,7 @@ class ConsumerWindowTest {
     StoreRetention retention = StoreRetention.of(null, WEEK, "The inbox");
     Handler inbox =
         new FakeDatabase.StoreHandler(
-            HandlerStores.inbox(retention, new FakeDatabase().describe(true)), message -> {});
+            HandlerStores.inbox(retention, new FakeDatabase().describe(true)), _ -> {});
     try (LoggedLines logged = new LoggedLines("io.bowline.warnings.long-retention")) {
       new ConsumerBuilder(broker, "orders", "billing")
           .redeliveredFor(Duration.ofDays(30))
@@ -169,7 +169,7 @@ class ConsumerWindowTest {
   void replaysOfWhatWasShedCountToo() {
     BacklogPolicy policy = BacklogPolicy.above(10);
     fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(WEEK);
-    fixture.builder.shed(policy, message -> true, "dead");
+    fixture.builder.shed(policy, _ -> true, "dead");
     refuses(() -> fixture.builder.start(new One()));
   }
 

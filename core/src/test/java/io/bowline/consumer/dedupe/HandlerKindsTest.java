@@ -109,7 +109,7 @@ final class HandlerKindsTest {
   }
 
   private ReliableConsumer start(Kind kind) {
-    return start(kind, message -> {});
+    return start(kind, _ -> {});
   }
 
   private ReliableConsumer start(Kind kind, Handler work) {
@@ -127,7 +127,7 @@ final class HandlerKindsTest {
       case INBOX_OF_SHARED_TRANSACTIONS ->
           builder.startSharingTransactions(2, database.inbox(work), IllegalStateException::new);
       case INBOX_WITHOUT_RETRY_STORE -> builder.start(database.inboxWithoutRetryStore(work));
-      case ROUTED_INBOX -> builder.start(FakeDatabase.routed(inbox, message -> "north", 1));
+      case ROUTED_INBOX -> builder.start(FakeDatabase.routed(inbox, _ -> "north", 1));
       case WRAPPED_INBOX -> builder.start(message -> inbox.handle(message));
       case VERSION_GUARD, VERSION_GUARD_WITH_DEDUPE_STORE -> builder.start(guard);
       case WRAPPED_VERSION_GUARD -> builder.start(message -> guard.handle(message));
@@ -176,7 +176,7 @@ final class HandlerKindsTest {
   /** In a service that declares its groups, the check does not wait for them to start. */
   private static ConsumerBuilder withinService(ConsumerBuilder builder) {
     return builder.withinService(
-        new ServiceDescription((group, topic) -> false, null, true, false, null));
+        new ServiceDescription((_, _) -> false, null, true, false, null));
   }
 
   private GapStore gapStoreInDatabase() {
@@ -185,7 +185,7 @@ final class HandlerKindsTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {GapStore.class, PlacementStore.Source.class},
-            (proxy, method, arguments) ->
+            (_, method, arguments) ->
                 method.getName().equals("placements")
                     ? Optional.of(database)
                     : method.invoke(gaps, arguments));
@@ -233,10 +233,10 @@ final class HandlerKindsTest {
     builder
         .concurrency(1)
         .lagEvery(Duration.ofMillis(1))
-        .onBacklog(BacklogPolicy.above(100).below(10), alert -> {});
+        .onBacklog(BacklogPolicy.above(100).below(10), _ -> {});
     Semaphore finishedMessages = new Semaphore(0);
     StringBuilder advice = new StringBuilder();
-    try (ReliableConsumer consumer = start(kind, message -> finishedMessages.acquire())) {
+    try (ReliableConsumer consumer = start(kind, _ -> finishedMessages.acquire())) {
       ScriptedSubscription member = broker.nextSubscription();
       IntStream.range(0, 20).forEach(key -> member.deliver("key" + key, "text"));
       Await.until(

@@ -78,7 +78,7 @@ class KeyQueueRunnerTest {
             null,
             null,
             new RedeliveryTracker());
-    HandlerAdapter handler = HandlerAdapter.ofBlockingHandler(message -> {});
+    HandlerAdapter handler = HandlerAdapter.ofBlockingHandler(_ -> {});
     KeyQueueOperations steps = KeyQueueRunner.createQueueOperations(handler, () -> 4, threads);
     FailureHandlingComponents rules =
         new FailureHandlingComponents(handling, null, null, null, new Random(1));
@@ -204,7 +204,7 @@ class KeyQueueRunnerTest {
           hanging.countDown();
           try {
             never.await();
-          } catch (InterruptedException stop) {
+          } catch (InterruptedException _) {
             handled.add(inFlight);
           }
         };

@@ -85,7 +85,7 @@ class ConsumerLossesTest {
                 "billing")
             .onGap(reported::add)
             .gapStore(store)
-            .start(message -> {})) {
+            .start(_ -> {})) {
       miss(fixture.broker.nextSubscription(), TRUNCATED);
       awaitReported("TRUNCATION 1-50");
       assertEquals(List.of("TRUNCATION 1-50"), shown(consumer.gaps()));

@@ -185,7 +185,7 @@ class ConsumerTurnsTest {
     assertEquals(List.of("1", "2"), a.accepted(), "not its to acknowledge");
     other.release("6");
     Await.until("all are done", () -> b.accepted().size() == 4);
-    a.ours(delivery -> true);
+    a.ours(_ -> true);
     assertNothingElseIsMissed(a, toldByOne, 7);
     assertEquals(0, one.broker.sendsWaiting());
   }

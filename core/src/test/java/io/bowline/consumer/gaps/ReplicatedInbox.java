@@ -46,6 +46,6 @@ final class ReplicatedInbox implements InboxCommit.Inbox {
     if (failsLookups) {
       throw new IllegalStateException("The database is away");
     }
-    return Optional.of(server).filter(any -> hasAll(commits));
+    return Optional.of(server).filter(_ -> hasAll(commits));
   }
 }

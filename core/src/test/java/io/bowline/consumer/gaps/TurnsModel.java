@@ -99,7 +99,7 @@ final class TurnsModel {
         var seen = detector.onMessageArrived(0, message, false, now);
         assert seen != null;
         held.addArrived(
-            new InFlightMessage(delivery, held.getOrCreateLane(0), message, finished -> {}));
+            new InFlightMessage(delivery, held.getOrCreateLane(0), message, _ -> {}));
       }
     }
 

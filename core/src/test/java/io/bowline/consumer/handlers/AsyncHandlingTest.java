@@ -133,7 +133,7 @@ class AsyncHandlingTest {
 
   @Test
   void aStageThatEndsTwiceCountsOnce() throws InterruptedException {
-    ScriptedSubscription member = fixture.start(message -> new Echo());
+    ScriptedSubscription member = fixture.start(_ -> new Echo());
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
@@ -152,7 +152,7 @@ class AsyncHandlingTest {
           }
         };
     fixture.builder.deadLetters("dead");
-    ScriptedSubscription member = fixture.start(message -> refusing);
+    ScriptedSubscription member = fixture.start(_ -> refusing);
     member.deliver("k", "a");
     fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a");

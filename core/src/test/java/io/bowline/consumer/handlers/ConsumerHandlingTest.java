@@ -181,7 +181,7 @@ class ConsumerHandlingTest {
         fixture
             .builder
             .concurrency(1)
-            .start(message -> {
+            .start(_ -> {
               flags.add(Thread.currentThread().isInterrupted());
               Thread.currentThread().interrupt();
             })) {

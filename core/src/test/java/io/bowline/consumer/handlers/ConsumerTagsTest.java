@@ -66,7 +66,7 @@ final class ConsumerTagsTest {
   @Test
   void theBrokerMayFilterUnlessTheGroupNeedsEveryNumber() throws InterruptedException {
     assertTrue(brokerMayFilter(consumer -> consumer));
-    assertFalse(brokerMayFilter(consumer -> consumer.onGap(gap -> {})));
+    assertFalse(brokerMayFilter(consumer -> consumer.onGap(_ -> {})));
     assertFalse(brokerMayFilter(consumer -> consumer.gapStore(new InMemoryGapStore())));
     assertFalse(brokerMayFilter(consumer -> consumer.sentLog(new InMemorySentLog())));
   }

@@ -58,12 +58,12 @@ class HandlerInterceptorTest {
     ConsumerBuilder builder = fixture.builder.intercept(noting("outer")).intercept(noting("inner"));
     consumer =
         switch (kind) {
-          case "single" -> builder.start(message -> events.add("handler"));
+          case "single" -> builder.start(_ -> events.add("handler"));
           case "async" ->
               builder.startAsync(
-                  message -> CompletableFuture.completedFuture(events.add("handler")));
-          case "batches" -> builder.startBatches(5, messages -> events.add("handler"));
-          default -> builder.startBatchesAcrossKeys(5, messages -> events.add("handler"));
+                  _ -> CompletableFuture.completedFuture(events.add("handler")));
+          case "batches" -> builder.startBatches(5, _ -> events.add("handler"));
+          default -> builder.startBatchesAcrossKeys(5, _ -> events.add("handler"));
         };
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
@@ -81,7 +81,7 @@ class HandlerInterceptorTest {
 
   @Test
   void returningWithoutProceedingFailsTheAttempt() throws InterruptedException {
-    assertTrue(reasonOfDeadLetter(call -> {}).contains("without calling proceed()"));
+    assertTrue(reasonOfDeadLetter(_ -> {}).contains("without calling proceed()"));
   }
 
   @Test
@@ -115,7 +115,7 @@ class HandlerInterceptorTest {
           }
         });
     consumer =
-        fixture.builder.start(message -> {
+        fixture.builder.start(_ -> {
           events.add("call");
           if (events.size() == 1) {
             throw new Postponed("on purpose");
@@ -132,7 +132,7 @@ class HandlerInterceptorTest {
         fixture
             .builder
             .intercept(HandlerInterceptor.mdc("tenant", "shop"))
-            .startBatches(2, messages -> events.add(MDC.get("tenant") + " " + MDC.get("shop")));
+            .startBatches(2, _ -> events.add(MDC.get("tenant") + " " + MDC.get("shop")));
     ScriptedSubscription member = fixture.broker.nextSubscription();
     consumer.pause();
     ConsumerFixture.turns(member, 2);
@@ -164,7 +164,7 @@ class HandlerInterceptorTest {
       }
     });
     consumer =
-        fixture.builder.startAsync(message -> {
+        fixture.builder.startAsync(_ -> {
           events.add("done: " + stage.isDone());
           return stage;
         });

@@ -119,7 +119,7 @@ final class BulkheadOverflowFailuresTest {
     Member member = startWithHangingCall(2);
     AtomicBoolean away = new AtomicBoolean(awayBeforeWrite);
     store.before =
-        (method, arguments) -> {
+        (method, _) -> {
           if (away.get() || method.equals("append")) {
             away.set(true);
             throw new IllegalStateException("the database is away");
@@ -133,7 +133,7 @@ final class BulkheadOverflowFailuresTest {
     member.awaitDegraded("retry store has been unreachable");
     assertEquals(0, countAccepted(member, "ax"));
 
-    store.before = (method, arguments) -> {};
+    store.before = (_, _) -> {};
     Await.until(
         "the store is back", () -> !member.consumer().health().reason().contains("unreachable"));
     passSeconds(member, 1);
@@ -150,7 +150,7 @@ final class BulkheadOverflowFailuresTest {
     CompletableFuture<Void> thawed = new CompletableFuture<>();
     AtomicBoolean frozen = new AtomicBoolean();
     store.before =
-        (method, arguments) -> {
+        (_, _) -> {
           frozen.set(true);
           thawed.join();
         };

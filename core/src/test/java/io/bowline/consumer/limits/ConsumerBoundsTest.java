@@ -69,7 +69,7 @@ class ConsumerBoundsTest {
     long before = other.currentLimitBytes();
     CountDownLatch released = new CountDownLatch(1);
     ReliableConsumer consumer =
-        new ConsumerBuilder(connected, "orders", "billing").start(message -> released.await());
+        new ConsumerBuilder(connected, "orders", "billing").start(_ -> released.await());
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       assertEquals(before, other.currentLimitBytes());
@@ -134,7 +134,7 @@ class ConsumerBoundsTest {
     ConsumerBuilder full =
         new ConsumerBuilder(fixture.broker.connected().machine(machine), "orders", "billing")
             .maxInMemory(1, 1);
-    ReliableConsumer consumer = full.start(message -> new CountDownLatch(1).await());
+    ReliableConsumer consumer = full.start(_ -> new CountDownLatch(1).await());
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");

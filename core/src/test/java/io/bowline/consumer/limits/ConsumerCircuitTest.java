@@ -80,7 +80,7 @@ class ConsumerCircuitTest {
         new ConsumerBuilder(measured, "orders", "billing")
             .retry(Retry.forever().backoff(pause, pause))
             .circuitBreaker(CircuitBreaker.after(2).backoff(pause, pause))
-            .start(message -> {
+            .start(_ -> {
               if (down.get()) {
                 throw new IOException("the tax service is down");
               }

@@ -61,14 +61,14 @@ final class ConsumerLimitChangeTest {
   private ReliableConsumer start(Kind kind) {
     ConsumerBuilder builder = fixture.builder.concurrency(2);
     return switch (kind) {
-      case BLOCKING -> builder.start(message -> openCall().get());
-      case ASYNCHRONOUS -> builder.startAsync(message -> openCall());
-      case BATCHES -> builder.startBatchesAcrossKeys(2, messages -> openCall().get());
+      case BLOCKING -> builder.start(_ -> openCall().get());
+      case ASYNCHRONOUS -> builder.startAsync(_ -> openCall());
+      case BATCHES -> builder.startBatchesAcrossKeys(2, _ -> openCall().get());
       case SHARED_TRANSACTIONS ->
           builder.startSharingTransactions(
-              2, messages -> openCall().get(), IllegalStateException::new);
+              2, _ -> openCall().get(), IllegalStateException::new);
       case BULKHEADS ->
-          builder.start(FakeDatabase.routed(message -> openCall().get(), message -> "one", 3));
+          builder.start(FakeDatabase.routed(_ -> openCall().get(), _ -> "one", 3));
     };
   }
 
@@ -158,7 +158,7 @@ final class ConsumerLimitChangeTest {
         fixture
             .builder
             .concurrency(1)
-            .start(message -> {
+            .start(_ -> {
               logins.add(String.valueOf(LOGIN.get()));
               openCall().get();
             })) {

@@ -153,7 +153,7 @@ class ConsumerBrokerChangeHoldTest {
     return new ConsumerBuilder(connected.machine(machine), "orders", group)
         .retry(RetryStoreFixture.attempts(3))
         .retryStore(records, Duration.ofSeconds(5))
-        .start(message -> {});
+        .start(_ -> {});
   }
 
   private void awaitFurtherChecks() {

@@ -141,7 +141,7 @@ class ConsumerCloseTest {
     AtomicReference<ReliableConsumer> own = new AtomicReference<>();
     AtomicReference<DrainReport> seen = new AtomicReference<>();
     ReliableConsumer consumer =
-        fixture.builder.start(message -> {
+        fixture.builder.start(_ -> {
           Await.until("it is known", () -> own.get() != null);
           seen.set(Objects.requireNonNull(own.get()).close(Await.limit()));
         });
@@ -209,7 +209,7 @@ class ConsumerCloseTest {
   @Test
   void aTopicThatDoesNotExistIsReportedAtTheStart() {
     ConsumerBuilder builder = new ConsumerBuilder(fixture.broker.connected(), "nowhere", "g");
-    assertThrows(TransportException.class, () -> builder.start(message -> {}));
+    assertThrows(TransportException.class, () -> builder.start(_ -> {}));
   }
 
   @Test
@@ -217,7 +217,7 @@ class ConsumerCloseTest {
     ConsumerBuilder builder =
         new ConsumerBuilder(fixture.broker.connected(), "orders", "leaves-none");
     builder.virtualThreads(false); // the list of all threads has no virtual ones
-    ReliableConsumer consumer = builder.deadLetters("dead").start(message -> {});
+    ReliableConsumer consumer = builder.deadLetters("dead").start(_ -> {});
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
     awaitAccepted(member, "a");

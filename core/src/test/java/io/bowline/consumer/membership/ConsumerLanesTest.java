@@ -72,7 +72,7 @@ class ConsumerLanesTest {
     member.deliver("a", "a");
     fixture.awaitBegun("a");
     member.inPoll(() -> member.listener().revoking(Set.of(0, 1))).join();
-    member.ours(delivery -> false);
+    member.ours(_ -> false);
     fixture.release("a");
     ConsumerFixture.turns(member, 2);
     assertEquals(List.of(), member.accepted());
@@ -135,7 +135,7 @@ class ConsumerLanesTest {
   void aMessageWhoseAcknowledgementWasRefusedIsNotHandledAgain() throws InterruptedException {
     ScriptedSubscription member = fixture.start();
     AtomicBoolean refused = new AtomicBoolean();
-    member.ours(delivery -> refused.getAndSet(true));
+    member.ours(_ -> refused.getAndSet(true));
     member.deliver("a", "a1");
     Await.until("the acknowledgement is refused", refused::get);
     ConsumerFixture.turns(member, 1);

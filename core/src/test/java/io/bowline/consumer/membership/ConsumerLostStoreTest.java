@@ -41,7 +41,7 @@ class ConsumerLostStoreTest {
             HandlerStores.Kind.INBOX,
             null,
             new HandlerStores.Database(
-                this, null, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, true),
+                this, null, HandlerStores.NO_PURGE, (_, _) -> () -> {}, true),
             null);
 
     @Override
@@ -120,10 +120,10 @@ class ConsumerLostStoreTest {
   @Test
   void itLeavesWithoutItsRetryStore() throws InterruptedException {
     TroubledRetryStore store = new TroubledRetryStore();
-    store.before = (method, arguments) -> callStore();
+    store.before = (_, _) -> callStore();
 
     assertLeavesAndReturns(
-        "retry store", builder.retryStore(store, Duration.ZERO).start(message -> {}));
+        "retry store", builder.retryStore(store, Duration.ZERO).start(_ -> {}));
   }
 
   @Test
@@ -131,7 +131,7 @@ class ConsumerLostStoreTest {
     TroubledRetryStore store = new TroubledRetryStore();
     AtomicInteger callsSinceLease = new AtomicInteger();
     store.before =
-        (method, arguments) ->
+        (method, _) ->
             callsSinceLease.updateAndGet(n -> method.equals("lease") ? 0 : n + 1);
     ReliableConsumer consumer = builder.drainRetryStore(store).start(new Inbox());
     try {

@@ -60,7 +60,7 @@ final class ConsumerRejoinTest {
     consumers.add(
         new ConsumerBuilder(
                 broker.connected().machine(machineThatSkipsWaits()), "orders", "billing")
-            .start(message -> {}));
+            .start(_ -> {}));
     return broker.nextSubscription();
   }
 
@@ -72,7 +72,7 @@ final class ConsumerRejoinTest {
         Proxy.newProxyInstance(
             Machine.class.getClassLoader(),
             new Class<?>[] {Machine.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("await")
                   && Thread.currentThread().getName().startsWith("bowline-poll-")
                   && arguments[1] instanceof Duration wait

@@ -124,7 +124,7 @@ class ConsumerHealthTest {
   private static void awaitQuietly(CountDownLatch latch) {
     try {
       latch.await();
-    } catch (InterruptedException stop) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -202,7 +202,7 @@ class ConsumerHealthTest {
   void aStoreThatMayLoseDataDegradesHealth() throws InterruptedException {
     GapStore kept = new InMemoryGapStore();
     InvocationHandler calls =
-        (proxy, method, arguments) ->
+        (_, method, arguments) ->
             method.getName().equals("risks")
                 ? List.of("its commits are not flushed")
                 : method.invoke(kept, arguments);

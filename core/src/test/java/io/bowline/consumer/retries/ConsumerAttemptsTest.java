@@ -156,7 +156,7 @@ public class ConsumerAttemptsTest {
   void aStagesAttemptIsForgottenOnceItCompleted() throws InterruptedException {
     CompletableFuture<Void> stage = new CompletableFuture<>();
     fixture.builder.deadLetters("dead").attempts(store);
-    ReliableConsumer consumer = fixture.builder.startAsync(message -> stage);
+    ReliableConsumer consumer = fixture.builder.startAsync(_ -> stage);
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");

@@ -83,7 +83,7 @@ class ConsumerFailuresTest {
             ConsumerFixture.raise(made(type));
           }
         };
-    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
+    try (var _ = fixture.builder.start(handler)) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       member.deliver("k", "b");
@@ -118,7 +118,7 @@ class ConsumerFailuresTest {
             assertTrue(endless(1) > 0);
           }
         };
-    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
+    try (var _ = fixture.builder.start(handler)) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       awaitAccepted(member, "a");
@@ -143,11 +143,11 @@ class ConsumerFailuresTest {
             .builder
             .retry(io.bowline.retry.Retry.attempts(1))
             .deadLetters("dead")
-            .start(message -> {
+            .start(_ -> {
               begun.countDown();
               try {
                 new CountDownLatch(1).await();
-              } catch (InterruptedException stop) {
+              } catch (InterruptedException _) {
                 ended.countDown();
               }
             });

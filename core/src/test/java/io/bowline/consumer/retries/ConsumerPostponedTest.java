@@ -66,7 +66,7 @@ class ConsumerPostponedTest {
     AtomicBoolean away = new AtomicBoolean(true);
     AtomicInteger calls = new AtomicInteger();
     ReliableConsumer consumer =
-        fixture.builder.start(message -> {
+        fixture.builder.start(_ -> {
           calls.incrementAndGet();
           if (away.get()) {
             throw new Postponed("the database is down", new IOException("refused"));

@@ -34,7 +34,7 @@ public final class MemoryAttempts implements AttemptStore {
   public void forgive(List<AttemptKey> messages) {
     check();
     messages.forEach(
-        key -> counts.computeIfPresent(key.messageId(), (id, n) -> n > 1 ? n - 1 : null));
+        key -> counts.computeIfPresent(key.messageId(), (_, n) -> n > 1 ? n - 1 : null));
   }
 
   @Override

@@ -124,7 +124,7 @@ class ConsumerRetryStoreFailuresTest {
 
   private static Machine machineOnWhichTheStoreThreadDiesWhenItBacksOff() {
     InvocationHandler withoutMemory =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("await")
               && Thread.currentThread().getName().contains("retrystore")) {
             throw new OutOfMemoryError("while it backs off");
@@ -154,7 +154,7 @@ class ConsumerRetryStoreFailuresTest {
   void aFrozenStoreTakesNoHandler() {
     Member member = fixture.startAsOwnerOfLane(fixture.builder().concurrency(1));
     CompletableFuture<Void> thawed = new CompletableFuture<>();
-    store.before = (method, arguments) -> thawed.join();
+    store.before = (_, _) -> thawed.join();
     try {
       fixture.fail("a1");
       fixture.fail("b1");

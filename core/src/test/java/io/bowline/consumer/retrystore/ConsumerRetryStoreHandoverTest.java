@@ -106,7 +106,7 @@ class ConsumerRetryStoreHandoverTest {
 
     // The slow member gets a3 and a free handler, before it can load the stored keys again.
     CompletableFuture<Void> storeAnswers = new CompletableFuture<>();
-    store.before = (method, arguments) -> storeAnswers.join();
+    store.before = (_, _) -> storeAnswers.join();
     try {
       slow.deliver("a3");
       Await.until("a3 has arrived", () -> slow.broker().handedOut() == 3);

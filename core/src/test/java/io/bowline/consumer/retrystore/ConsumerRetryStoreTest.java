@@ -383,7 +383,7 @@ class ConsumerRetryStoreTest {
   void lanesThatAreClaimedTogetherShareOneSearchForMovedKeys() {
     CompletableFuture<Void> arrived = new CompletableFuture<>();
     fixture.store.before =
-        (method, arguments) -> {
+        (method, _) -> {
           if (method.equals("claim")) {
             arrived.join();
           }

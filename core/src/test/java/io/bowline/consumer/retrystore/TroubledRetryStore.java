@@ -32,10 +32,10 @@ public final class TroubledRetryStore implements RetryStore {
       new InMemoryRetryStore(new SteadyClock(Instant.EPOCH, nanos::get));
 
   /** Gets the name and the arguments of each call before it is made. */
-  public volatile BiConsumer<String, List<Object>> before = (method, arguments) -> {};
+  public volatile BiConsumer<String, List<Object>> before = (_, _) -> {};
 
   /** Gets them after it was made. */
-  public volatile BiConsumer<String, List<Object>> after = (method, arguments) -> {};
+  public volatile BiConsumer<String, List<Object>> after = (_, _) -> {};
 
   public void advance(Duration time) {
     nanos.addAndGet(time.toNanos());
@@ -54,7 +54,7 @@ public final class TroubledRetryStore implements RetryStore {
   /** From now on, each call throws this and changes nothing. */
   public void failAllCalls(RuntimeException failure) {
     before =
-        (method, arguments) -> {
+        (_, _) -> {
           throw failure;
         };
   }
@@ -70,7 +70,7 @@ public final class TroubledRetryStore implements RetryStore {
   }
 
   private static BiConsumer<String, List<Object>> onlyFor(String method, Runnable action) {
-    return (called, arguments) -> {
+    return (called, _) -> {
       if (called.equals(method)) {
         action.run();
       }
@@ -95,7 +95,7 @@ public final class TroubledRetryStore implements RetryStore {
 
   /** Ends all disturbances. */
   public void repair() {
-    before = (method, arguments) -> {};
+    before = (_, _) -> {};
     after = before;
   }
 
@@ -119,7 +119,7 @@ public final class TroubledRetryStore implements RetryStore {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, given) -> {
+            (_, method, given) -> {
               List<Object> arguments = given == null ? List.of() : List.of(given);
               calls.add(method.getName());
               before.accept(method.getName(), arguments);

@@ -72,7 +72,7 @@ final class ConsumerEarlierReleaseTest {
     boolean usesStores = HandlerStores.of(handler).isInbox();
     builder.withinService(
         new ServiceDescription(
-            (name, anyTopic) -> name.equals(group),
+            (name, _) -> name.equals(group),
             new UnusedRetryStore(),
             usesStores,
             false,
@@ -88,9 +88,9 @@ final class ConsumerEarlierReleaseTest {
   @ParameterizedTest(name = "after {0} min")
   @ValueSource(ints = {1, 10})
   void aServiceWithoutStoresLooksForUnreadRetriesOnlyAfterItsStart(int minutes) {
-    startService("mailing", message -> {});
+    startService("mailing", _ -> {});
     // Checks run in order, so one at the start of the first service would precede this warning.
-    startService("shipping", database.inbox(message -> {}));
+    startService("shipping", database.inbox(_ -> {}));
     awaitWarning("Group shipping of subscriptions has 3 messages in the retry store");
     assertEquals(List.of("shipping"), database.countedGroups);
 

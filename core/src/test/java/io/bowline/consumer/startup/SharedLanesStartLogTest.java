@@ -59,7 +59,7 @@ final class SharedLanesStartLogTest {
   @Test
   void aConsumerThatCanHaveNoStoreGetsNoWarning() {
     assertFalse(
-        logOfStart(sharing(), new FakeDatabase().versionGuard(message -> {})).contains(WARNING));
+        logOfStart(sharing(), new FakeDatabase().versionGuard(_ -> {})).contains(WARNING));
     assertNoWarning(sharing().orderAsReceived());
     assertNoWarning(sharingInService(null, false));
     assertNoWarning(sharingInService(new InMemoryRetryStore(), true));
@@ -70,7 +70,7 @@ final class SharedLanesStartLogTest {
       @Nullable RetryStore store, boolean hasVersionGuard) {
     return sharing()
         .withinService(
-            new ServiceDescription((group, topic) -> true, store, true, hasVersionGuard, null));
+            new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
   }
 
   @Test
@@ -97,7 +97,7 @@ final class SharedLanesStartLogTest {
   }
 
   private static String logOfStart(ConsumerBuilder builder) {
-    return logOfStart(builder, message -> {});
+    return logOfStart(builder, _ -> {});
   }
 
   private static synchronized String logOfStart(ConsumerBuilder builder, Handler handler) {

@@ -18,7 +18,7 @@ public final class LastingWork implements Runnable {
     begun.countDown();
     try {
       end.await();
-    } catch (InterruptedException noticed) {
+    } catch (InterruptedException _) {
       interrupted = true;
     }
     over.countDown();

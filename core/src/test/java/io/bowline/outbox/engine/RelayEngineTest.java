@@ -113,7 +113,7 @@ final class RelayEngineTest {
     List<SendCallback> attempts = new CopyOnWriteArrayList<>();
     List<Boolean> withdrawnAtDrop = new CopyOnWriteArrayList<>();
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("handOver")
               && ((SendCallback) arguments[1]).isWithdrawable()) {
             attempts.add((SendCallback) arguments[1]);
@@ -127,7 +127,7 @@ final class RelayEngineTest {
             Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, calls);
     Connected connected =
-        new Connected(watched, broker.connected(Await.limit()).config(), opened -> {});
+        new Connected(watched, broker.connected(Await.limit()).config(), _ -> {});
     started = OutboxRelay.of(new OneRow(), new ProducerBuilder(connected, "trades")).start();
     broker.nextSend().fail(Verdict.NOT_STORED);
     broker.nextSend();
@@ -170,7 +170,7 @@ final class RelayEngineTest {
 
   private Machine withoutThreadsFor(String pool) {
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("pool")) {
             ThreadFactory real = (ThreadFactory) arguments[1];
             arguments[1] = (ThreadFactory) work -> refuseIfOf(pool, real.newThread(work));

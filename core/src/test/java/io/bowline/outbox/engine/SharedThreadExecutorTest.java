@@ -19,7 +19,7 @@ final class SharedThreadExecutorTest {
   private final List<String> done = new ArrayList<>();
   private long now;
   private final SharedThreadExecutor thread =
-      new SharedThreadExecutor(pool::add, (check, delay) -> timer.add(check), () -> now);
+      new SharedThreadExecutor(pool::add, (check, _) -> timer.add(check), () -> now);
   private final Executor tasks = thread.withFallback(fallback::add);
 
   private void add(String name) {

@@ -26,7 +26,7 @@ final class ReplayRequestTest {
 
   private static ReplayRequest selection(boolean selected) {
     DeadLetterCriteria criteria = new DeadLetterCriteria();
-    criteria.selectWhere(letter -> selected);
+    criteria.selectWhere(_ -> selected);
     return new ReplayRequest(
         "run-1",
         "dead",

@@ -196,7 +196,7 @@ final class WriteBackReplayPassTest {
         sentKeys.add(key);
       }
       return ("k0".equals(key) ? firstConfirm : otherConfirms)
-          .thenApply(any -> ScriptedTransport.receipt(sent.message()));
+          .thenApply(_ -> ScriptedTransport.receipt(sent.message()));
     });
     var report = run(replay(), LONG);
     ScriptedSubscription member = broker.nextSubscription();
@@ -208,8 +208,8 @@ final class WriteBackReplayPassTest {
           Await.until("the last letter is sent", () -> sentKeys.size() == letters);
           wasSentDuringPoll.set(true);
         };
-    member.ours(letter -> {
-      member.ours(any -> true);
+    member.ours(_ -> {
+      member.ours(_ -> true);
       var _ = member.inPoll(awaitLastSend);
       return true;
     });
@@ -233,7 +233,7 @@ final class WriteBackReplayPassTest {
     AtomicInteger pollsAtBatch = new AtomicInteger();
     AtomicInteger pollsAtSelection = new AtomicInteger();
     Predicate<Received> notePolls =
-        letter -> {
+        _ -> {
           pollsAtSelection.compareAndSet(0, Objects.requireNonNull(polls.get()).getAsInt());
           return true;
         };
@@ -338,7 +338,7 @@ final class WriteBackReplayPassTest {
 
   @Test
   void aLetterThatCannotBePutBackEndsTheRunAndStays() throws InterruptedException {
-    var report = run(replay().where(letter -> false), LONG);
+    var report = run(replay().where(_ -> false), LONG);
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver(0, "k", "a", OF_ORDERS);
     broker.nextSend().fail(Verdict.REFUSED);

@@ -150,7 +150,7 @@ final class BrokerStateTest {
         () -> {
           try {
             return state.awaitUnblocked(LONG);
-          } catch (InterruptedException interrupted) {
+          } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return false;
           }

@@ -48,7 +48,7 @@ final class ConcurrentTopicTasksTest {
     Thread caller = Thread.currentThread();
     return new TopicTask(
         topics,
-        (batch, inOrder) -> {
+        (_, inOrder) -> {
           Await.until("the others have run", () -> ran.containsAll(List.of(awaited)));
           ran.add(name);
           if (name.startsWith("failing")) {
@@ -98,13 +98,13 @@ final class ConcurrentTopicTasksTest {
     TopicTask task =
         new TopicTask(
             Set.of(),
-            (batch, inOrder) -> {
+            (_, _) -> {
               Thread ofTask = Thread.currentThread();
               ParallelTasks.runConcurrently(
-                  List.of(0, 1), lane -> onThreadOfTask.add(Thread.currentThread().equals(ofTask)));
+                  List.of(0, 1), _ -> onThreadOfTask.add(Thread.currentThread().equals(ofTask)));
               Await.until("all tasks have asked", () -> onThreadOfTask.size() == 16);
             });
-    run(IntStream.range(0, 8).mapToObj(any -> task).toArray(TopicTask[]::new));
+    run(IntStream.range(0, 8).mapToObj(_ -> task).toArray(TopicTask[]::new));
     assertEquals(Set.of(true), Set.copyOf(onThreadOfTask));
   }
 
@@ -115,7 +115,7 @@ final class ConcurrentTopicTasksTest {
     TopicTask task =
         new TopicTask(
             Set.of(),
-            (batch, inOrder) -> {
+            (_, _) -> {
               ofTasks.add(Thread.currentThread());
               Await.until("all tasks have begun", () -> ofTasks.size() == 8);
               if (Thread.currentThread().equals(ofTasks.getFirst())) {
@@ -123,10 +123,10 @@ final class ConcurrentTopicTasksTest {
                     "the others have ended",
                     () -> ofTasks.stream().skip(1).noneMatch(Thread::isAlive));
                 ParallelTasks.runConcurrently(
-                    List.of(0, 1), lane -> ofRequests.add(Thread.currentThread()));
+                    List.of(0, 1), _ -> ofRequests.add(Thread.currentThread()));
               }
             });
-    run(IntStream.range(0, 8).mapToObj(any -> task).toArray(TopicTask[]::new));
+    run(IntStream.range(0, 8).mapToObj(_ -> task).toArray(TopicTask[]::new));
     assertEquals(List.of(false, false), ofRequests.stream().map(ofTasks::contains).toList());
   }
 }

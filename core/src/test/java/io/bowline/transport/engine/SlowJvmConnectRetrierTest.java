@@ -47,7 +47,7 @@ final class SlowJvmConnectRetrierTest {
     assertEquals(1, attemptsUntilGivenUp(loading(1), Verdict.UNKNOWN));
     assertEquals(1, attemptsUntilGivenUp(loading(80), Verdict.REFUSED));
     SlowJvmConnectRetrier failsEarly =
-        new SlowJvmConnectRetrier(delay -> new CompletableFuture<>());
+        new SlowJvmConnectRetrier(_ -> new CompletableFuture<>());
     assertEquals(1, attemptsUntilGivenUp(failsEarly, Verdict.UNKNOWN));
   }
 

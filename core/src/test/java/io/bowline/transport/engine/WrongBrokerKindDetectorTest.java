@@ -27,7 +27,7 @@ final class WrongBrokerKindDetectorTest {
           }
         }
       }
-    } catch (IOException closed) {
+    } catch (IOException _) {
       // the test is over
     }
   }

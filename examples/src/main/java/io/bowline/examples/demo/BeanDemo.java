@@ -62,7 +62,7 @@ public final class BeanDemo {
       } finally {
         screen.eraseProgress();
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       return 130;
     } catch (RuntimeException | SQLException failure) {
       System.err.println("The demo could not be played: " + failure.getMessage());

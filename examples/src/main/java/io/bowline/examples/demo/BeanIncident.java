@@ -156,7 +156,7 @@ public final class BeanIncident {
     placeOrderToSearchFor();
     ReliableConsumer beans = startBeanService();
     ReliableConsumer loyalty = startLoyaltyService();
-    bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(order -> {});
+    bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(_ -> {});
     bowline
         .consumer(TOPIC, MAILER_GROUP)
         .retry(Retry.attempts(1))
@@ -278,7 +278,7 @@ public final class BeanIncident {
         .start(
             JdbcInbox.in(beanDatabase, BeanService.GROUP)
                 .open()
-                .handler((order, connection) -> deductBeans(order)));
+                .handler((order, _) -> deductBeans(order)));
   }
 
   /** With an inbox and a gap store, this group can be reconciled. */
@@ -286,7 +286,7 @@ public final class BeanIncident {
     return bowline
         .consumer(TOPIC, LOYALTY_GROUP)
         .gapStore(JdbcGapStore.in(beanDatabase))
-        .start(JdbcInbox.in(beanDatabase, LOYALTY_GROUP).open().handler((order, connection) -> {}));
+        .start(JdbcInbox.in(beanDatabase, LOYALTY_GROUP).open().handler((_, _) -> {}));
   }
 
   private void deductBeans(Received message) {

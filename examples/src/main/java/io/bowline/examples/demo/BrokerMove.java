@@ -181,7 +181,7 @@ public final class BrokerMove {
         .consumer(spec, group)
         .concurrency(4)
         .gapStore(JdbcGapStore.in(database))
-        .onGap(gap -> gapCount.incrementAndGet());
+        .onGap(_ -> gapCount.incrementAndGet());
   }
 
   private Handler newInboxHandler(String group) {
@@ -210,7 +210,7 @@ public final class BrokerMove {
     try {
       outbox.inTransaction(connection -> outbox.append(connection, batch));
       orderCount.addAndGet(ORDERS_PER_TRANSACTION);
-    } catch (Exception failure) {
+    } catch (Exception _) {
       failedTransactions.incrementAndGet();
     }
   }

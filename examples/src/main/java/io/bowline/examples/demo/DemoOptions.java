@@ -44,7 +44,7 @@ record DemoOptions(String address, int orders, @Nullable String database) {
       if (orders > 0) {
         return orders;
       }
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException _) {
       // The error is thrown below, as for a number that is too small.
     }
     throw usageError("--orders takes a whole number from 1, not '" + text + "'");

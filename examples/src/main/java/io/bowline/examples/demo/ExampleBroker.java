@@ -60,7 +60,7 @@ final class ExampleBroker {
   private static void exitAtEndOfInput() {
     try {
       System.in.transferTo(OutputStream.nullOutputStream());
-    } catch (IOException broken) {
+    } catch (IOException _) {
       // A broken pipe also means that the example has ended.
     }
     System.exit(0);

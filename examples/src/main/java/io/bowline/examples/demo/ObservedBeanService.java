@@ -65,7 +65,7 @@ public final class ObservedBeanService implements ObservationHandler<HandleConte
       System.out.println(WAITS_FOR_KILL);
       try {
         new Semaphore(0).acquire();
-      } catch (InterruptedException closing) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
     }

@@ -102,7 +102,7 @@ public final class GapAlarm {
         .consumer(topic, GROUP)
         .gapStore(gapStore)
         .onGap(alarms::add)
-        .start(message -> handledOrders.release());
+        .start(_ -> handledOrders.release());
   }
 
   private void awaitHandled(int count, ReliableConsumer beans) throws InterruptedException {

@@ -150,7 +150,7 @@ public final class PartnerOutage {
     }
     tables.deduct(order, connection);
     handledNumbersByUser
-        .computeIfAbsent(order.user(), any -> new CopyOnWriteArrayList<>())
+        .computeIfAbsent(order.user(), _ -> new CopyOnWriteArrayList<>())
         .add(order.number());
   }
 

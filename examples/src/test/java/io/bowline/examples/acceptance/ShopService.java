@@ -51,7 +51,7 @@ final class ShopService {
         new TradeService(database).start(bowline);
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
             .lines()
-            .forEach(question -> System.out.println(bowline.health()));
+            .forEach(_ -> System.out.println(bowline.health()));
       }
     }
   }

@@ -41,7 +41,7 @@ final class InjectionTest {
     shop.run(context -> {
       Lazily beans = context.getBean(Lazily.class);
       new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-          .executeWithoutResult(status -> beans.outbox.append(Shop.TOPIC, "anna", "appended"));
+          .executeWithoutResult(_ -> beans.outbox.append(Shop.TOPIC, "anna", "appended"));
       beans.sender.send(Shop.TOPIC, "anna", "sent").join();
       assertEquals(Set.of(), beans.listeners.ids());
       Patience.until("both are sent", () -> shop.broker.stored(Shop.TOPIC).size() == 2);

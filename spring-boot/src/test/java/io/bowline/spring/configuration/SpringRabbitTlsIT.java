@@ -46,7 +46,7 @@ final class SpringRabbitTlsIT {
   }
 
   private void sendsAndReceives(String text) {
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.send(Billing.order(text));
       Patience.until("it arrives", () -> billing.seen().contains(text));
     });

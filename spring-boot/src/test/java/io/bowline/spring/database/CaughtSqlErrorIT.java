@@ -165,7 +165,7 @@ final class CaughtSqlErrorIT {
               .open()) {
         Received message =
             Received.of(new Origin(Shop.TOPIC, 0, "0", id), "user-7", Map.of(), new byte[0]);
-        inbox.handler((received, connection) -> handler.run()).handle(message);
+        inbox.handler((_, _) -> handler.run()).handle(message);
       }
     }
 
@@ -173,7 +173,7 @@ final class CaughtSqlErrorIT {
       TransactionTemplate template =
           new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
       template.setPropagationBehavior(propagation);
-      template.executeWithoutResult(status -> work.run());
+      template.executeWithoutResult(_ -> work.run());
     }
 
     void transaction(Runnable work) {
@@ -183,7 +183,7 @@ final class CaughtSqlErrorIT {
     void inTransaction(Runnable work) throws Exception {
       context
           .getBean(JdbcOutbox.class)
-          .inTransaction(connection -> {
+          .inTransaction(_ -> {
             work.run();
             return true;
           });

@@ -118,14 +118,14 @@ public final class DatabaseWiringTest {
   }
 
   private void assertRefused(String reason) {
-    AssertionError refused = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
+    AssertionError refused = assertThrows(AssertionError.class, () -> shop.run(_ -> {}));
     String said = NestedExceptionUtils.getMostSpecificCause(refused).toString();
     assertTrue(said.contains("routing data source") && said.contains(reason), said);
   }
 
   private void appendAndAwait(ApplicationContext context, TransactionalOutbox outbox) {
     new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-        .executeWithoutResult(status -> outbox.append(MESSAGE));
+        .executeWithoutResult(_ -> outbox.append(MESSAGE));
     Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() == 1);
   }
 

@@ -135,7 +135,7 @@ public final class JpaServiceIT {
     }
 
     void commit(Runnable work) {
-      transactions.executeWithoutResult(status -> work.run());
+      transactions.executeWithoutResult(_ -> work.run());
     }
 
     void commitTogether(Runnable one, Runnable other) {
@@ -383,7 +383,7 @@ public final class JpaServiceIT {
       inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
       service.transactions.executeWithoutResult(outer -> {
         service.append("rolled back");
-        inner.executeWithoutResult(status -> service.append("inner"));
+        inner.executeWithoutResult(_ -> service.append("inner"));
         service.append("rolled back too");
         outer.setRollbackOnly();
       });
@@ -413,7 +413,7 @@ public final class JpaServiceIT {
               new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
       service.commit(() -> {
         service.append("before");
-        other.executeWithoutResult(status -> service.append("inside"));
+        other.executeWithoutResult(_ -> service.append("inside"));
         service.append("after");
       });
       assertEquals(List.of("before", "inside", "after"), service.sent());
@@ -505,7 +505,7 @@ public final class JpaServiceIT {
     private Optional<Stock> findStock() {
       try {
         return Optional.ofNullable(entities.find(Stock.class, 1L));
-      } catch (PersistenceException broken) {
+      } catch (PersistenceException _) {
         return Optional.empty();
       }
     }

@@ -35,8 +35,8 @@ final class ScopedDataSourceTest {
 
   @Test
   void theStartFailsUnlessADelegatingDataSourceWrapsIt() {
-    assertThatThrownBy(() -> new Shop(false).with(Scoped.class).run(context -> {}))
+    assertThatThrownBy(() -> new Shop(false).with(Scoped.class).run(_ -> {}))
         .hasStackTraceContaining("@RefreshScope");
-    new Shop(false).with(Wrapped.class).run(context -> {});
+    new Shop(false).with(Wrapped.class).run(_ -> {});
   }
 }

@@ -80,7 +80,7 @@ final class SpringFailoverIT {
             .transactions(SpringTransactions.ofInbox(manager, pool))
             .purgeByHand()
             .open()) {
-      Handler handler = inbox.handler((received, connection) -> {});
+      Handler handler = inbox.handler((_, _) -> {});
       assertThrows(Postponed.class, () -> handler.handle(message));
       handler.handle(message);
     }

@@ -131,7 +131,7 @@ final class SpringJtaIT {
         assertEquals(0, rows.pending().rows());
         status.setRollbackOnly();
       });
-      transactions.executeWithoutResult(status ->
+      transactions.executeWithoutResult(_ ->
           List.of("plain", "checked", "caught")
               .forEach(id -> outbox.append(Shop.TOPIC, "anna", id)));
 
@@ -157,14 +157,14 @@ final class SpringJtaIT {
     shop.run(context -> {
       TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
       new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-          .executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "committed"));
+          .executeWithoutResult(_ -> outbox.append(Shop.TOPIC, "anna", "committed"));
 
       TransactionTemplate other = new TransactionTemplate(new WithoutJdbc());
       Exception refused =
           assertThrows(
               IllegalStateException.class,
               () ->
-                  other.executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "lost")));
+                  other.executeWithoutResult(_ -> outbox.append(Shop.TOPIC, "anna", "lost")));
       assertTrue(refused.toString().contains("not one of the data source"), refused::toString);
     });
   }
@@ -180,13 +180,13 @@ final class SpringJtaIT {
                 .purgeByHand()
                 .open()) {
       JdbcSchema.of(pool).create();
-      Handler handler = inbox.handler((message, connection) -> {});
+      Handler handler = inbox.handler((_, _) -> {});
       handler.handle(message("first")); // the pool replaces its connection after this one
       if (commit) {
         handler.handle(message("second"));
       } else {
         Handler failing =
-            inbox.handler((message, connection) -> {
+            inbox.handler((_, _) -> {
               throw new IOException("planned");
             });
         assertThrows(IOException.class, () -> failing.handle(message("second")));

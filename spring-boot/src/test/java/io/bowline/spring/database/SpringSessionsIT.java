@@ -111,7 +111,7 @@ final class SpringSessionsIT {
     PlatformTransactionRunner transactions =
         PlatformTransactionRunner.ofInbox(new DataSourceTransactionManager(pool), pool)
             .withIsolationAndTimeout(
-                isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, connection -> {});
+                isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, _ -> {});
     Received message =
         Received.of(new Received.Origin(Shop.TOPIC, 0, "0", "m"), "user-7", Map.of(), new byte[0]);
     try (JdbcInbox inbox =
@@ -119,7 +119,7 @@ final class SpringSessionsIT {
             .transactions(transactions)
             .purgeByHand()
             .open()) {
-      inbox.handler((received, connection) -> handler.run()).handle(message);
+      inbox.handler((_, _) -> handler.run()).handle(message);
     }
   }
 }

@@ -70,7 +70,7 @@ final class UnsuitableTransactionsTest {
   }
 
   private static void assertRefused(Shop shop, String reason) {
-    AssertionError refused = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
+    AssertionError refused = assertThrows(AssertionError.class, () -> shop.run(_ -> {}));
     String said = NestedExceptionUtils.getMostSpecificCause(refused).toString();
     assertTrue(said.contains(reason), said);
   }

@@ -115,7 +115,7 @@ public final class BowlineSenderTest {
     billing.run(context -> {
       BowlineSender sender = context.getBean(BowlineSender.class);
       IntStream.range(0, 16)
-          .mapToObj(n ->
+          .mapToObj(_ ->
               CompletableFuture.supplyAsync(
                   () -> sender.send(Billing.TOPIC, null, "text").join(),
                   work -> new Thread(work).start()))
@@ -134,7 +134,7 @@ public final class BowlineSenderTest {
     shop.run(context -> {
       context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "sent").join();
       new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-          .executeWithoutResult(status ->
+          .executeWithoutResult(_ ->
               context
                   .getBean(TransactionalOutbox.class)
                   .append(Message.to(Shop.TOPIC).key("anna").text("appended")));
@@ -146,7 +146,7 @@ public final class BowlineSenderTest {
               .getBean(Bowline.class)
               .consumer(Shop.TOPIC, "beans")
               .deadLetters("beans.dead")
-              .start(guard.handler((message, connection) -> applied.add(message.text())))) {
+              .start(guard.handler((message, _) -> applied.add(message.text())))) {
         Patience.until(
             "both are acknowledged",
             () ->
@@ -221,7 +221,7 @@ public final class BowlineSenderTest {
       // The first one may share an attempt to connect that began before.
       Patience.until(
           "a send is confirmed",
-          () -> sender.send(Billing.TOPIC, "anna", "later").handle((r, e) -> e == null).join());
+          () -> sender.send(Billing.TOPIC, "anna", "later").handle((_, e) -> e == null).join());
       assertEquals(1, billing.broker.stored(Billing.TOPIC).size());
     });
   }

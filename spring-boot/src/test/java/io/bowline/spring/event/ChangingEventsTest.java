@@ -81,7 +81,7 @@ final class ChangingEventsTest {
     next.with("group=" + Billing.GROUP, "bowline.listener.auto-startup=false")
         .run(second -> {
           old.run(
-              first -> assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
+              _ -> assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
           assertThat(old.deadLetters())
               .singleElement()
               .asString()
@@ -120,7 +120,7 @@ final class ChangingEventsTest {
         .run(first -> {
           old.handle(message(first, new Placed("anna", "EUR")));
           next.with(address)
-              .run(second -> {
+              .run(_ -> {
                 old.handle(message(first, new Placed("anna", "USD")));
                 Patience.until(
                     "it has the later one",
@@ -132,8 +132,8 @@ final class ChangingEventsTest {
 
   @Test
   void aChangedMapperIsReadWithAliasesAndRefusedWithout() {
-    old.run(first ->
-        next.run(second ->
+    old.run(_ ->
+        next.run(_ ->
             new Billing()
                 .with(SNAKE_CASE)
                 .run(sender -> {

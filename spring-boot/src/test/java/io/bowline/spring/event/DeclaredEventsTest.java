@@ -83,7 +83,7 @@ final class DeclaredEventsTest {
   @ValueSource(classes = {Lone.class, Batches.class, Filtered.class})
   void aMessageOfAnotherTypeBecomesADeadLetterThatNamesBothTypes(Class<?> listener) {
     Billing billing = new Billing(listener);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
       assertEquals(2, billing.deadLetters().size());
       String reason = billing.deadLetters().getFirst();
@@ -95,7 +95,7 @@ final class DeclaredEventsTest {
   @ValueSource(classes = {Lone.class, Batches.class, Filtered.class})
   void aMessageOfAnotherTypeIsSkippedIfTheUserSaysSo(Class<?> listener) {
     Billing billing = new Billing(listener).with(SKIP);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
       assertEquals(List.of(), billing.deadLetters());
     });
@@ -139,7 +139,7 @@ final class DeclaredEventsTest {
   @Test
   void aMissingPrimitiveIsADeadLetterWithEitherJackson() {
     Billing billing = new Billing(Lone.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(), billing.handle(Billing.order("{}")));
       String reason = billing.deadLetters().getFirst();
       assertTrue(reason.matches(".*missing or null value for a primitive long.*in id"), reason);
@@ -165,14 +165,14 @@ final class DeclaredEventsTest {
       event(5).type("Refund")
     };
     Billing usual = new Billing(Undeclared.class);
-    usual.run(context -> {
+    usual.run(_ -> {
       assertEquals(List.of(1L, 2L, 3L, 4L), usual.handle(sent));
       assertEquals(1, usual.deadLetters().size());
     });
     for (String choice : List.of("skip", "dead-letter")) {
       Billing strict =
           new Billing(Undeclared.class).with("bowline.listener.unknown-types=" + choice);
-      strict.run(context -> {
+      strict.run(_ -> {
         assertEquals(List.of(1L, 2L, 3L), strict.handle(sent));
         assertEquals(choice.equals("skip") ? 0 : 2, strict.deadLetters().size());
       });
@@ -195,7 +195,7 @@ final class DeclaredEventsTest {
   @Test
   void publishingAReceivedEventOrOneWithoutAnOutboxFails() {
     Billing billing = new Billing(Echo.class).with("bowline.listener.retry.attempts=1");
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.handle(event(1), event(2));
       List<String> reasons = billing.deadLetters();
       assertTrue(reasons.get(0).contains("again without end"), reasons::toString);
@@ -241,10 +241,10 @@ final class DeclaredEventsTest {
     new Billing(Lone.class, Mailing.class).isRefused("only some of them: give each its own group");
     new Billing(Lone.class, Mailing.class)
         .with("bowline.listeners.mailing.auto-startup=false")
-        .run(context -> {});
-    new Billing(Lone.class, SecondLone.class).run(context -> {});
+        .run(_ -> {});
+    new Billing(Lone.class, SecondLone.class).run(_ -> {});
     try (ConnectionLog log = new ConnectionLog()) {
-      new Billing(Undeclared.class, AlsoUndeclared.class).run(context -> {});
+      new Billing(Undeclared.class, AlsoUndeclared.class).run(_ -> {});
       assertTrue(log.warnings(Listener.class).contains("AlsoUndeclared.bill may miss messages"));
     }
   }
@@ -265,7 +265,7 @@ final class DeclaredEventsTest {
   void aGenericEventIsReadOnlyWithAnyContent() {
     new Billing(OneContent.class).isRefused("Envelope is wrong, since its type parameters");
     Billing billing = new Billing(AnyContent.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
   }
 
@@ -282,7 +282,7 @@ final class DeclaredEventsTest {
   static class Customized {
     @Bean
     static ConsumerCustomizer deadLetters() {
-      return (consumer, listener) -> consumer.deadLetters(Billing.DEAD);
+      return (consumer, _) -> consumer.deadLetters(Billing.DEAD);
     }
   }
 
@@ -294,17 +294,17 @@ final class DeclaredEventsTest {
             SKIP,
             "bowline.listener.dead-letters=" + Billing.DEAD,
             "bowline.listener.tags=placed")) {
-      new Billing(WithoutDeadLetters.class).with(remedy).run(context -> {});
+      new Billing(WithoutDeadLetters.class).with(remedy).run(_ -> {});
     }
-    new Billing(WithoutDeadLetters.class, OtherTypes.class).run(context -> {});
-    new Billing(WithoutDeadLetters.class, Customized.class).run(context -> {});
+    new Billing(WithoutDeadLetters.class, OtherTypes.class).run(_ -> {});
+    new Billing(WithoutDeadLetters.class, Customized.class).run(_ -> {});
   }
 
   @Test
   void skippingADeclaredEventIsNoWarning() {
     Billing billing = new Billing(Lone.class).with(SKIP);
     try (ConnectionLog log = new ConnectionLog()) {
-      billing.run(context -> billing.handle(event(1).type("order.cancelled")));
+      billing.run(_ -> billing.handle(event(1).type("order.cancelled")));
       assertFalse(log.warnings(Listener.class).contains("order.cancelled"));
     }
   }

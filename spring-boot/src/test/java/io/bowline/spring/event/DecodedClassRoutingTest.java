@@ -90,7 +90,7 @@ public final class DecodedClassRoutingTest {
         ported
             ? service(Each.class).with("bowline.ported=true", "bowline.ported-from=kafka")
             : service(Each.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
       assertThat(billing.deadLetters()).hasSize(2).first().asString().contains("$Rated", "$Placed");
     });
@@ -100,7 +100,7 @@ public final class DecodedClassRoutingTest {
   void anotherClassMayBeSkippedButNotAnUnreadableBody() {
     Billing billing = service(Each.class).with("bowline.listener.unknown-types=skip");
     try (ConnectionLog log = new ConnectionLog()) {
-      billing.run(context -> {
+      billing.run(_ -> {
         assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
         assertThat(billing.deadLetters()).singleElement().asString().contains("cannot be decoded");
         assertThat(log.warnings()).anyMatch(line -> line.matches("(?s).* skips .*Rated.*"));
@@ -111,7 +111,7 @@ public final class DecodedClassRoutingTest {
   @Test
   void theMethodForOtherTypesGetsEveryMessageWithoutAType() {
     Billing billing = service(WithOthers.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(List.of("placed", "cancelled", "rated", "garbage"), billing.handle(UNTYPED)));
   }
 
@@ -130,7 +130,7 @@ public final class DecodedClassRoutingTest {
   @Test
   void anUnreadableBodyIsSkippedWhereItWouldBlockItsKey() {
     Billing billing = service(WithoutDeadLetters.class).with("bowline.listener.unknown-types=skip");
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of(new Placed()), billing.handle(Billing.order("garbage"), Billing.order("placed")));
       assertEquals(List.of(), billing.deadLetters());
@@ -161,7 +161,7 @@ public final class DecodedClassRoutingTest {
                 "bowline.values.deserializer=" + FailingOnce.class.getName(),
                 "bowline.listener.unknown-types=skip");
     billing.run(
-        context -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
+        _ -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
   }
 
   /** Reads the class from a header, as Apicurio does. An empty body is a value with defaults. */
@@ -203,7 +203,7 @@ public final class DecodedClassRoutingTest {
       })
   void anEmptyBodyReachesTheMethodOfItsClassAlsoAfterAnOutage(String property) {
     Billing billing = serviceWithHeaders().with(property, "bowline.ported-from=kafka");
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(new Cancelled(), new Placed()),
             billing.handle(empty("cancelled"), empty("late"))));
@@ -213,7 +213,7 @@ public final class DecodedClassRoutingTest {
   @CsvSource({"skip, 0", "dead-letter, 3"})
   void aTombstoneOrAnUnreadableEmptyBodyIsOfUnknownType(String unknownTypes, int deadLetters) {
     Billing billing = serviceWithHeaders().with("bowline.listener.unknown-types=" + unknownTypes);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of(),
           billing.handle(empty("garbage"), empty("broken"), empty("placed").withoutBody()));
@@ -236,7 +236,7 @@ public final class DecodedClassRoutingTest {
   void anEmptyBodyIsNoEventUnlessAHeaderNamesItsClass() {
     Billing billing =
         new Billing(Each.class).with("bowline.values.deserializer=" + OfOneClass.class.getName());
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(new Placed()), billing.handle(Billing.order(""), Billing.order("7")));
       assertThat(billing.deadLetters()).hasSize(1);
     });
@@ -259,7 +259,7 @@ public final class DecodedClassRoutingTest {
     Billing billing =
         new Billing(WithDeletes.class)
             .with("bowline.values.deserializer=" + ByHeader.class.getName());
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(new Cancelled()), billing.handle(empty("placed"), empty("cancelled")));
       assertThat(billing.deadLetters()).hasSize(1);
     });
@@ -272,7 +272,7 @@ public final class DecodedClassRoutingTest {
     Billing billing =
         new Billing(Each.class)
             .with("bowline.values.deserializer=" + json, "bowline.listener.unknown-types=skip");
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(), billing.handle(Billing.order("{}")));
       assertEquals(List.of(), billing.deadLetters());
     });

@@ -381,7 +381,7 @@ final class EventBodiesTest {
     Message wrapped = Billing.order("{\"schema\":{},\"payload\":{\"id\":\"1\"}}");
     Message keyless = Billing.order("{\"id\":\"2\"}");
     Billing billing = new Billing(Reading.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of("2", "2"),
           billing.handle(wrapped.type("keyed"), keyless.type("keyed"), keyless.type("anonymous")));
@@ -441,7 +441,7 @@ final class EventBodiesTest {
   @Test
   void anOwnCodecMayReadAnEmptyBodyAsAnEmptyEvent() {
     Billing billing = new Billing(Clearing.class, EmptyEvents.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
   }
 
@@ -451,7 +451,7 @@ final class EventBodiesTest {
         new Billing(Reading.class)
             .with("spring.jackson.deserialization.fail-on-null-for-primitives=false");
     billing.run(
-        context -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
+        _ -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
   }
 
   static final class Prefixed {

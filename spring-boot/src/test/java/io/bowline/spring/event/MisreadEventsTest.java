@@ -202,7 +202,7 @@ final class MisreadEventsTest {
   void aBatchOfTextsRefusesAListThatWasSentAsOneValue() {
     String list = "[\"tea\", \"jam\"]";
     Billing billing = new Billing(Texts.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.handle(
           Billing.order(list).header(Codec.CONTENT_TYPE, "application/json"),
           Billing.order("{}").header(Codec.CONTENT_TYPE, "application/json"),

@@ -38,7 +38,7 @@ public final class TypedKeysTest {
 
   private static void inTransaction(ApplicationContext context, Runnable work) {
     new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-        .executeWithoutResult(status -> work.run());
+        .executeWithoutResult(_ -> work.run());
   }
 
   @Test

@@ -38,7 +38,7 @@ final class CaughtExceptionTest {
         } else {
           refunds.refund(order);
         }
-      } catch (NoSuchElementException unknown) {
+      } catch (NoSuchElementException _) {
         ignored.store(order);
       }
     }

@@ -182,11 +182,11 @@ final class InboxLookAheadIT {
             (message, connection) -> {
               try {
                 apply(message, connection);
-              } catch (SQLException takenForOwnDuplicate) {
+              } catch (SQLException _) {
                 connection.createStatement().execute("insert into effect values ('went on')");
               }
             },
-            (message, connection) ->
+            (_, connection) ->
                 connection.createStatement().execute("insert into effect values ('alone')"),
             (_, _) -> {
               throw new Unprocessable("it looks wrong, since it has been applied");

@@ -105,7 +105,7 @@ final class InboxRoundTripsIT {
 
   @Test
   void aMessageTakesItsRecordItsEffectAndTheCommit() throws Exception {
-    InboxHandler handler = (message, connection) -> apply(message.id());
+    InboxHandler handler = (message, _) -> apply(message.id());
     handle("a", handler); // checks the tables
     handle("b", handler); // prepares the statements
     int before = CountedSockets.roundTrips();
@@ -131,7 +131,7 @@ final class InboxRoundTripsIT {
     for (String id : List.of("first", "later")) {
       handle(
           id,
-          (message, connection) ->
+          (_, _) ->
               seen.add(show("transaction_isolation") + " " + show("application_name")));
     }
     assertThrows(
@@ -139,7 +139,7 @@ final class InboxRoundTripsIT {
         () ->
             handle(
                 "failing",
-                (message, connection) -> {
+                (_, _) -> {
                   throw new IllegalStateException("failed by the test");
                 }));
     assertEquals(List.of("serializable " + during, "serializable " + during), seen);
@@ -152,17 +152,17 @@ final class InboxRoundTripsIT {
 
   @Test
   void aHandlerThatEndsItsTransactionUnseenCommitsNothing() throws Exception {
-    handle("before", (message, connection) -> apply("before"));
+    handle("before", (_, _) -> apply("before"));
     List<InboxHandler> rollbacks =
         List.of(
-            (message, connection) -> DataSourceUtils.getConnection(database).rollback(),
-            (message, connection) -> jdbc.execute("rollback"),
-            (message, connection) -> jdbc.execute("rollback and chain"),
-            (message, connection) -> jdbc.execute("rollback; begin"),
-            (message, connection) ->
+            (_, _) -> DataSourceUtils.getConnection(database).rollback(),
+            (_, _) -> jdbc.execute("rollback"),
+            (_, _) -> jdbc.execute("rollback and chain"),
+            (_, _) -> jdbc.execute("rollback; begin"),
+            (_, _) ->
                 jdbc.execute(
                     "rollback; begin; set session characteristics as transaction read only"),
-            (message, connection) -> {
+            (_, _) -> {
               String name = show("application_name");
               jdbc.execute("rollback; begin; set application_name = '" + name + "'");
             });
@@ -180,7 +180,7 @@ final class InboxRoundTripsIT {
                       }));
       assertTrue(refused.toString().contains("The transaction ended"), refused::toString);
     }
-    handle("m", (message, connection) -> apply("whole"));
+    handle("m", (_, _) -> apply("whole"));
     assertEquals(List.of("before", "whole"), effects());
   }
 
@@ -190,7 +190,7 @@ final class InboxRoundTripsIT {
         List.of("rollback to savepoint own", "reset default_transaction_read_only")) {
       handle(
           undo,
-          (message, connection) -> {
+          (_, _) -> {
             apply("once");
             jdbc.execute("savepoint own");
             jdbc.execute(undo);

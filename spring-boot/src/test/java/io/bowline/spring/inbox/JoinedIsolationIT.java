@@ -64,7 +64,7 @@ final class JoinedIsolationIT {
     void sell(String order) {
       try {
         stock.count();
-      } catch (RuntimeException ignored) {
+      } catch (RuntimeException _) {
         // the sale goes on without its count
       }
     }

@@ -93,7 +93,7 @@ final class MariaInboxLevelIT {
   private void assertConnectionIsAsItCame() {
     assertEquals(
         false,
-        new TransactionTemplate(new JdbcTransactionManager(pool)).execute(any -> readsCommitted()));
+        new TransactionTemplate(new JdbcTransactionManager(pool)).execute(_ -> readsCommitted()));
     assertEquals(777, jdbc.queryForObject("select @@wait_timeout", Integer.class));
   }
 
@@ -101,10 +101,10 @@ final class MariaInboxLevelIT {
   void theHandlerReadsCommittedRowsWhileTheSessionKeepsItsLevel() throws Exception {
     List<Object> seen = new ArrayList<>();
     try (JdbcInbox inbox = open(new JdbcTransactionManager(pool))) {
-      inbox.handler((message, connection) -> {}).handle(message("first"));
+      inbox.handler((_, _) -> {}).handle(message("first"));
       for (String id : List.of("later", "later")) {
         inbox
-            .handler((message, connection) -> {
+            .handler((_, connection) -> {
               seen.add(readsCommitted());
               seen.add(connection.getTransactionIsolation());
               seen.add(DataSourceUtils.getConnection(pool).getTransactionIsolation());
@@ -123,7 +123,7 @@ final class MariaInboxLevelIT {
   void withoutAWatchAMessageWithOneStatementTakesEightRoundTrips() throws Exception {
     assumeTrue(batchesStatements, "MySQL's driver sends each statement by itself");
     try (JdbcInbox inbox = open(new JdbcTransactionManager(pool))) {
-      InboxHandler handler = (message, connection) -> insert(jdbc, message.id());
+      InboxHandler handler = (message, _) -> insert(jdbc, message.id());
       inbox.handler(handler).handle(message("first"));
       // The pool tests a connection that has rested, which a busy machine can cause at any time.
       int fewest = Integer.MAX_VALUE;
@@ -152,10 +152,10 @@ final class MariaInboxLevelIT {
             .transactions(SpringTransactions.ofInbox(new JdbcTransactionManager(faulty), faulty))
             .purgeByHand()
             .open()) {
-      inbox.handler((message, connection) -> {}).handle(message("first"));
+      inbox.handler((_, _) -> {}).handle(message("first"));
       failing.set(true);
       assertThrows(
-          Postponed.class, () -> inbox.handler((message, connection) -> {}).handle(message("m")));
+          Postponed.class, () -> inbox.handler((_, _) -> {}).handle(message("m")));
       assertConnectionIsAsItCame();
     }
   }
@@ -165,7 +165,7 @@ final class MariaInboxLevelIT {
         Proxy.newProxyInstance(
             MariaInboxLevelIT.class.getClassLoader(),
             new Class<?>[] {Connection.class},
-            (self, method, arguments) -> {
+            (_, method, arguments) -> {
               if (failing.get() && method.getName().equals("prepareStatement")) {
                 throw new SQLException("failed by the test");
               }
@@ -191,7 +191,7 @@ final class MariaInboxLevelIT {
         };
     List<Boolean> levels = new ArrayList<>();
     InboxHandler handler =
-        (message, connection) -> {
+        (message, _) -> {
           levels.add(readsCommitted());
           if (message.id().equals("failing")) {
             throw new IllegalStateException("failed by the test");

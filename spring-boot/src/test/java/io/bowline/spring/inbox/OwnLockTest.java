@@ -85,7 +85,7 @@ final class OwnLockTest {
       context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
       Patience.until("it is sold", () -> context.getBean(Shop.Trades.class).count() == 1);
     });
-    assertThatThrownBy(() -> shop.property("bowline.listener.inbox", "true").run(context -> {}))
+    assertThatThrownBy(() -> shop.property("bowline.listener.inbox", "true").run(_ -> {}))
         .hasStackTraceContaining("it is synchronized and has an inbox");
   }
 

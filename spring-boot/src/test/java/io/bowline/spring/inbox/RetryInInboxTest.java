@@ -161,7 +161,7 @@ final class RetryInInboxTest {
     private static @Nullable Object repeatOnce(MethodInvocation call) throws Throwable {
       try {
         return ((ProxyMethodInvocation) call).invocableClone().proceed();
-      } catch (IllegalStateException first) {
+      } catch (IllegalStateException _) {
         return call.proceed();
       }
     }

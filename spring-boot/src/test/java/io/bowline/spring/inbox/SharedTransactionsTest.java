@@ -76,7 +76,7 @@ final class SharedTransactionsTest {
   }
 
   private void assertRefused(String reason) {
-    assertThatThrownBy(() -> shop.run(context -> {}))
+    assertThatThrownBy(() -> shop.run(_ -> {}))
         .rootCause()
         .hasMessageContainingAll("messages-per-transaction", reason);
   }
@@ -127,7 +127,7 @@ final class SharedTransactionsTest {
   static class Dedupe {
     @Bean
     ConsumerCustomizer claims(DataSource database) {
-      return (builder, listener) -> builder.dedupe(JdbcDedupeStore.in(database));
+      return (builder, _) -> builder.dedupe(JdbcDedupeStore.in(database));
     }
   }
 
@@ -140,7 +140,7 @@ final class SharedTransactionsTest {
   static class OwnTransactions {
     @Bean
     ManagedTransactions transactions() {
-      return (silence, work) -> {};
+      return (_, _) -> {};
     }
   }
 

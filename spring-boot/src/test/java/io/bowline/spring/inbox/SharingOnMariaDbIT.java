@@ -28,7 +28,7 @@ final class SharingOnMariaDbIT {
             .property("spring.datasource.url", address.replaceFirst("(:\\d+/)\\w*", "$1" + name))
             .property("bowline.create-tables", "always")
             .property("bowline.listener.messages-per-transaction", "16");
-    assertThatThrownBy(() -> shop.run(context -> {}))
+    assertThatThrownBy(() -> shop.run(_ -> {}))
         .rootCause()
         .hasMessageContainingAll("messages-per-transaction=16", "MariaDB");
   }

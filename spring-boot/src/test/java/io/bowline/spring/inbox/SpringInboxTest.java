@@ -71,7 +71,7 @@ final class SpringInboxTest {
       Trades trades = context.getBean(Trades.class);
       handle(
           context,
-          (message, connection) -> {
+          (_, _) -> {
             int call = calls.incrementAndGet();
             trades.store("trade of call " + call);
             if (call < 3) {
@@ -91,7 +91,7 @@ final class SpringInboxTest {
       JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
       handle(
           context,
-          (message, connection) -> {
+          (_, _) -> {
             if (calls.incrementAndGet() == 1) {
               jdbc.execute("rollback");
             }
@@ -117,9 +117,9 @@ final class SpringInboxTest {
         beside.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         handle(
             context,
-            (message, connection) -> {
+            (_, _) -> {
               int call = calls.incrementAndGet();
-              beside.executeWithoutResult(status -> trades.store("call " + call));
+              beside.executeWithoutResult(_ -> trades.store("call " + call));
             });
       });
     } finally {
@@ -137,11 +137,11 @@ final class SpringInboxTest {
       trades.store("taken");
       handle(
           context,
-          (message, connection) -> {
+          (_, _) -> {
             int call = calls.incrementAndGet();
             try {
               trades.store(call < 3 ? "taken" : "free");
-            } catch (RuntimeException ignored) {
+            } catch (RuntimeException _) {
               // as a careless handler does
             }
           });

@@ -98,7 +98,7 @@ final class CreatedTopicsTest {
   static class FromNewest {
     @Bean
     static ConsumerCustomizer newest() {
-      return (consumer, listener) -> consumer.fromNewest();
+      return (consumer, _) -> consumer.fromNewest();
     }
   }
 
@@ -183,7 +183,7 @@ final class CreatedTopicsTest {
             CompletableFuture.runAsync(() ->
                 context
                     .getBean(TransactionTemplate.class)
-                    .executeWithoutResult(status -> context.publishEvent(new Shipped())));
+                    .executeWithoutResult(_ -> context.publishEvent(new Shipped())));
         Patience.until("the transaction has ended", append::isDone);
         append.join();
       } finally {
@@ -200,7 +200,7 @@ final class CreatedTopicsTest {
   @Test
   void anOwnerThatStartsAfterASubscriberUsesItsLanesWithAWarning() {
     Billing subscriber = new Billing(Parcels.class).with(ALWAYS);
-    subscriber.run(context -> {});
+    subscriber.run(_ -> {});
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing()
           .with(

@@ -121,7 +121,7 @@ final class JobAtShutdownTest {
       Patience.until("the relay closes", () -> relay.relay().isEmpty());
       context
           .getBean(TransactionTemplate.class)
-          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+          .executeWithoutResult(_ -> context.publishEvent(new Reminded(1)));
     }
   }
 
@@ -157,11 +157,11 @@ final class JobAtShutdownTest {
     TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
     CompletableFuture<String> firstId = new CompletableFuture<>();
     jobs.execute(() -> {
-      transactions.executeWithoutResult(status -> {
+      transactions.executeWithoutResult(_ -> {
         firstId.complete(outbox.append(Message.to(Shop.TOPIC)));
         jobs.springWaits.join();
       });
-      transactions.executeWithoutResult(status -> outbox.append(Message.to(Shop.TOPIC)));
+      transactions.executeWithoutResult(_ -> outbox.append(Message.to(Shop.TOPIC)));
     });
     Patience.until("the job runs", firstId::isDone);
   }
@@ -210,7 +210,7 @@ final class JobAtShutdownTest {
     new Shop(false)
         .with(LongJob.class)
         .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
-        .run(context -> {});
+        .run(_ -> {});
     assertEquals(1, warnings().size());
   }
 
@@ -250,7 +250,7 @@ final class JobAtShutdownTest {
           int lanes = staying.getBean(OutboxStore.class).lanes();
           Patience.until("the first relay has every lane", () -> lanesOf(staying) == lanes);
           closing.run(
-              context -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
+              _ -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
         });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
   }
@@ -260,7 +260,7 @@ final class JobAtShutdownTest {
     shop.run(context ->
         context
             .getBean(TransactionTemplate.class)
-            .executeWithoutResult(status -> {
+            .executeWithoutResult(_ -> {
               context.publishEvent(new Reminded(1));
               context.stop();
             }));
@@ -282,7 +282,7 @@ final class JobAtShutdownTest {
       context.start();
       context
           .getBean(TransactionTemplate.class)
-          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+          .executeWithoutResult(_ -> context.publishEvent(new Reminded(1)));
       Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
     });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());

@@ -53,7 +53,7 @@ final class ManyTopicsOnRabbitIT {
 
   @Test
   void threeReplicasCreateTopicsThatShareTheirDeadLetters() {
-    ParallelTasks.runConcurrently(List.of(1, 2, 3), any -> startReplica());
+    ParallelTasks.runConcurrently(List.of(1, 2, 3), _ -> startReplica());
     try (Bowline bowline = Patience.connect(address)) {
       // The first entry that names a topic decides its lanes, though a later one would be quicker.
       assertThat(bowline.admin().plan(TopicSpec.of(name + "shared")).lanes()).isEqualTo(1);

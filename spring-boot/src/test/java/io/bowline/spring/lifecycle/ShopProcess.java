@@ -39,7 +39,7 @@ public final class ShopProcess {
       for (int i = 0; context.isActive(); i++) {
         try {
           trades.buy("user-" + i % USERS);
-        } catch (DataAccessException | TransactionException failed) {
+        } catch (DataAccessException | TransactionException _) {
           LockSupport.parkNanos(PAUSE_NANOS); // the database is away; the next customer comes
         }
       }

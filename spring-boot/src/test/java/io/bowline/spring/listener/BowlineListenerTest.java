@@ -68,7 +68,7 @@ final class BowlineListenerTest {
 
     @Bean
     ConsumerCustomizer hasty() {
-      return (consumer, listener) ->
+      return (consumer, _) ->
           consumer.retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(10)));
     }
   }
@@ -180,7 +180,7 @@ final class BowlineListenerTest {
       classes = {Mistakes.Returns.class, Mistakes.Connects.class, Mistakes.Misspells.class})
   void aListenerThatCannotWorkEndsTheStart(Class<?> mistake) {
     shop.with(mistake).property("bowline.create-topics", "never");
-    Throwable failure = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
+    Throwable failure = assertThrows(AssertionError.class, () -> shop.run(_ -> {}));
     while (failure.getCause() != null) {
       failure = failure.getCause();
     }

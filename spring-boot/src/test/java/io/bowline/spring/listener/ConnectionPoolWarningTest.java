@@ -151,7 +151,7 @@ final class ConnectionPoolWarningTest {
   static class Customizing {
     @Bean
     ConsumerCustomizer fewCalls() {
-      return (builder, listener) -> builder.concurrency(4);
+      return (builder, _) -> builder.concurrency(4);
     }
   }
 
@@ -164,11 +164,11 @@ final class ConnectionPoolWarningTest {
   }
 
   private void assertWarnsOnce(Shop shop, String... texts) {
-    shop.run(context -> assertThat(warnings()).singleElement().asString().contains(texts));
+    shop.run(_ -> assertThat(warnings()).singleElement().asString().contains(texts));
   }
 
   private void assertStaysQuiet(Shop shop) {
-    shop.run(context -> assertThat(warnings()).isEmpty());
+    shop.run(_ -> assertThat(warnings()).isEmpty());
   }
 
   @ParameterizedTest

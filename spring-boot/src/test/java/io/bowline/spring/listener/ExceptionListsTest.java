@@ -30,6 +30,6 @@ final class ExceptionListsTest {
                 "bowline.listener.circuit-breaker.failures=5",
                 "bowline.listener.circuit-breaker.exceptions="
                     + list.formatted(SecurityException.class.getName()));
-    billing.run(context -> assertEquals(List.of("once"), billing.handle(Billing.order("once"))));
+    billing.run(_ -> assertEquals(List.of("once"), billing.handle(Billing.order("once"))));
   }
 }

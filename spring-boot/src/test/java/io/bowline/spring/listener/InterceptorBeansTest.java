@@ -64,7 +64,7 @@ final class InterceptorBeansTest {
     context.getBean(BowlineSender.class).send(message.text("direct")).join();
     new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
         .executeWithoutResult(
-            status -> context.getBean(TransactionalOutbox.class).append(message.text("stored")));
+            _ -> context.getBean(TransactionalOutbox.class).append(message.text("stored")));
     List<Object> seen = context.getBean(Beans.class).seen();
     Patience.until("both are handled", () -> seen.size() == 2);
     assertEquals(List.of("direct north-eu", "stored north-eu"), seen);

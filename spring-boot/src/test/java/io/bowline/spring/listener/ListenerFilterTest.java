@@ -66,7 +66,7 @@ final class ListenerFilterTest {
   private static void assertHandles(
       Class<?> listener, String filter, List<Integer> cents, int dead) {
     Billing billing = new Billing(Filters.class, listener).with("filter=" + filter);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           cents,
           billing.handle(

@@ -40,7 +40,7 @@ final class ListenerLaneOrderTest {
             new Billing(Plain.class).with("bowline.listener.order-per-lane=true"))) {
       billing
           .with("bowline.topics[0].lanes=1")
-          .run(context -> {
+          .run(_ -> {
             billing.send(Billing.order("first"));
             assertEquals(
                 List.of("first", "second"), billing.handle(Billing.order("second").key("ben")));

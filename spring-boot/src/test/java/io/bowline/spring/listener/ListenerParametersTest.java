@@ -60,7 +60,7 @@ final class ListenerParametersTest {
   @Test
   void headersAndTheKeyArePassedAndConverted() {
     Billing billing = new Billing(WithHeaders.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(
                 List.of("north", 3, Optional.empty(), "anna", true, "one"),
@@ -83,7 +83,7 @@ final class ListenerParametersTest {
   @Test
   void aMissingOrWrongHeaderIsDeadLetteredAtOnceWithoutItsValue() {
     Billing billing = new Billing(WithHeaders.class).with("bowline.listener.retry.backoff=1h");
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.handle(
           Billing.order("one"),
           Billing.order("two").header("tenant", "t").header("priority", "secret"));
@@ -104,7 +104,7 @@ final class ListenerParametersTest {
   @Test
   void aMessageOfSpringHasTheValueAndTheHeaders() {
     Billing billing = new Billing(WithMessage.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(List.of(new Order(5), "north")),
             billing.handle(Billing.order("{\"beans\":5}").header("tenant", "north"))));
@@ -120,7 +120,7 @@ final class ListenerParametersTest {
   @Test
   void aValueThatIsNotValidIsDeadLetteredAloneAndWithoutItsContent() {
     Billing billing = new Billing(WithValid.class, LocalValidatorFactoryBean.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of(new Order(1), new Order(2)),
           billing.handle(
@@ -145,7 +145,7 @@ final class ListenerParametersTest {
   @Test
   void aTypeVariableIsResolvedByTheClassOfTheBeanAndAnEmptyBodyMayBeNull() {
     Billing billing = new Billing(Inherited.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(Optional.of(new Order(5)), Optional.empty()),
             billing.handle(Billing.order("{\"beans\":5}"), Billing.order(""))));
@@ -176,7 +176,7 @@ final class ListenerParametersTest {
   @Test
   void resolversOfTheApplicationAreUsed() {
     Billing billing = new Billing(WithTenant.class, Tenants.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(new Tenant("north")),
             billing.handle(Billing.order("x").header("tenant", "north"))));
@@ -238,7 +238,7 @@ final class ListenerParametersTest {
   void theFailureOfAMonoOrOfAnAsyncFutureIsRetried() {
     for (Class<?> listener : List.of(WithMono.class, WithAsyncFuture.class)) {
       Billing billing = new Billing(Executors.class, listener);
-      billing.run(context -> assertEquals(List.of(1, 2), billing.handle(Billing.order("one"))));
+      billing.run(_ -> assertEquals(List.of(1, 2), billing.handle(Billing.order("one"))));
     }
   }
 
@@ -325,7 +325,7 @@ final class ListenerParametersTest {
   void validOnATypeArgumentIsApplied() {
     Billing billing = new Billing(WithValidElement.class, LocalValidatorFactoryBean.class);
     billing.run(
-        context -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
+        _ -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
   }
 
   static class WithValidArray extends Billing.Noting {
@@ -353,7 +353,7 @@ final class ListenerParametersTest {
   @ValueSource(classes = {WithValidArray.class, WithValidArrayInMessage.class, WithValidSet.class})
   void eachElementOfAValueIsValidated(Class<?> listener) {
     Billing billing = new Billing(listener, LocalValidatorFactoryBean.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of(2),
           billing.handle(
@@ -370,7 +370,7 @@ final class ListenerParametersTest {
     Billing billing = new Billing(listener);
     try (ConnectionLog log = new ConnectionLog()) {
       billing.run(
-          context -> assertEquals(List.of(1), billing.handle(Billing.order("[{\"beans\":-1}]"))));
+          _ -> assertEquals(List.of(1), billing.handle(Billing.order("[{\"beans\":-1}]"))));
       List<String> warnings = log.warnings();
       assertEquals(
           1,
@@ -415,7 +415,7 @@ final class ListenerParametersTest {
   @Test
   void aMethodOfAGenericInterfaceIsCalledThroughAJdkProxy() {
     Billing billing = new Billing(JdkProxies.class, Billing.Noting.class, Adapter.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
   }
 }

@@ -54,7 +54,7 @@ final class ListenerRegistryTest {
   void aListenerOnALazyBeanRunsAlthoughNothingInjectsIt() {
     for (Billing billing :
         List.of(new Billing(LazyBean.class), new Billing(AllLazy.class, Plain.class))) {
-      billing.run(context -> assertEquals(List.of("one"), billing.handle(Billing.order("one"))));
+      billing.run(_ -> assertEquals(List.of("one"), billing.handle(Billing.order("one"))));
     }
   }
 
@@ -122,7 +122,7 @@ final class ListenerRegistryTest {
                 "bowline.listener.retry.attempts=4",
                 "bowline.listener.retry.backoff=1ms",
                 property);
-    billing.run(context -> assertEquals(calls, billing.handle(Billing.order("fails")).size()));
+    billing.run(_ -> assertEquals(calls, billing.handle(Billing.order("fails")).size()));
   }
 
   @Test
@@ -277,7 +277,7 @@ final class ListenerRegistryTest {
   @Test
   void inMemoryTheTagsOfAListenerStandForTheBindingsOfItsQueue() {
     Billing billing = new Billing(TwoQueues.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.handle(
           Billing.order("1").tag("order.placed"), Billing.order("2").tag("order.shipped"));
       Patience.until("mail is done", () -> billing.broker.unaccepted(Billing.TOPIC, "mail") == 0);
@@ -296,13 +296,13 @@ final class ListenerRegistryTest {
   @CsvSource({"true", "false"})
   void handlersUseVirtualThreadsIfBootDoes(boolean enabled) {
     Billing billing = new Billing(Threads.class).with("spring.threads.virtual.enabled=" + enabled);
-    billing.run(context -> assertEquals(List.of(enabled), billing.handle(Billing.order("one"))));
+    billing.run(_ -> assertEquals(List.of(enabled), billing.handle(Billing.order("one"))));
   }
 
   @Test
   void handlersUsePlatformThreadsByDefaultSoThatAThreadDumpShowsThem() {
     Billing billing = new Billing(Threads.class);
-    billing.run(context -> assertEquals(List.of(false), billing.handle(Billing.order("one"))));
+    billing.run(_ -> assertEquals(List.of(false), billing.handle(Billing.order("one"))));
   }
 
   @Configuration(proxyBeanMethods = false)

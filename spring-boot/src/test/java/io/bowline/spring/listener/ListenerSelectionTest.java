@@ -32,7 +32,7 @@ final class ListenerSelectionTest {
         Stream.of("user.new", "order.paid", "mail.sent")
             .map(tag -> Billing.order(tag).tag(tag))
             .toArray(Message[]::new);
-    billing.run(context -> assertEquals(List.of(expected), billing.handle(all)));
+    billing.run(_ -> assertEquals(List.of(expected), billing.handle(all)));
   }
 
   @Test
@@ -88,11 +88,11 @@ final class ListenerSelectionTest {
   @Test
   void aStartThatTheTopicsOverrideIsNamedInAWarning() {
     try (ConnectionLog log = new ConnectionLog()) {
-      new Billing(Audit.class).with("bowline.listener.from=newest").run(context -> {});
-      new Billing(Orders.class).with("bowline.listener.from=oldest").run(context -> {});
+      new Billing(Audit.class).with("bowline.listener.from=newest").run(_ -> {});
+      new Billing(Orders.class).with("bowline.listener.from=oldest").run(_ -> {});
       assertThat(log.warnings(IgnoredPropertyWarnings.class)).doesNotContain("'from'");
 
-      new Billing(Orders.class).with("bowline.listener.from=newest").run(context -> {});
+      new Billing(Orders.class).with("bowline.listener.from=newest").run(_ -> {});
       assertThat(log.warnings(IgnoredPropertyWarnings.class))
           .contains("'from' of listener billing has no effect");
     }

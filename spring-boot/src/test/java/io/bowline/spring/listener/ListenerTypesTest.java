@@ -47,13 +47,13 @@ final class ListenerTypesTest {
       sent.add(event(id + 1).header("__TypeId__", Cancelled.class.getName()));
       expected.addAll(List.of(new Placed(id), new Cancelled(id + 1)));
     }
-    billing.run(context -> assertEquals(expected, billing.handle(sent.toArray(Message[]::new))));
+    billing.run(_ -> assertEquals(expected, billing.handle(sent.toArray(Message[]::new))));
   }
 
   @Test
   void anUnknownOrMissingTypeIsDeadLettered() {
     Billing billing = new Billing(ByClass.class);
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(
           List.of(new Placed(3)),
           billing.handle(event(1), event(2).type("java.util.HashMap"), event(3).type("Placed")));
@@ -65,7 +65,7 @@ final class ListenerTypesTest {
   void anUnknownTypeIsSkippedIfTheUserSaysSo() {
     Billing billing =
         new Billing(ByClass.class).with("bowline.listeners.billing.unknown-types=skip");
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of(), billing.handle(event(1).type("Shipped")));
       assertEquals(List.of(), billing.deadLetters());
     });
@@ -94,7 +94,7 @@ final class ListenerTypesTest {
   @Test
   void aMethodMayNameItsTypesOrTakeAllOthers() {
     Billing billing = new Billing(ByName.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(new Placed(1), Optional.of("Placed"), Optional.empty()),
             billing.handle(
@@ -167,7 +167,7 @@ final class ListenerTypesTest {
   @Test
   void theTypeChoosesTheSubclassOfASealedParameter() {
     Billing billing = new Billing(Sealed.class);
-    billing.run(context ->
+    billing.run(_ ->
         assertEquals(
             List.of(new Paid(1), new Refunded(2)),
             billing.handle(event(1).type("Paid"), event(2).type("Refunded"))));

@@ -46,7 +46,7 @@ final class PatternAndDeadLettersTest {
               broker
                   .consumer(Billing.TOPIC, "shipping")
                   .deadLetters(LETTERS)
-                  .start(order -> {
+                  .start(_ -> {
                     throw new Unprocessable("planned");
                   });
           billing.send(Billing.order("1"));
@@ -64,7 +64,7 @@ final class PatternAndDeadLettersTest {
   void aLetterIsLeftOutIfThePatternReadsItsOriginal() {
     afterOneLetter(
         "orders.*",
-        broker -> {
+        _ -> {
           Patience.until("the order is read", () -> billing.seen().contains(Billing.TOPIC));
           assertThat(billing.seen()).containsExactly(Billing.TOPIC);
         });
@@ -72,7 +72,7 @@ final class PatternAndDeadLettersTest {
 
   @Test
   void aPatternForDeadLetterTopicsGetsTheLetters() {
-    afterOneLetter(".*[.]failed", broker -> assertThat(billing.seen()).containsExactly(LETTERS));
+    afterOneLetter(".*[.]failed", _ -> assertThat(billing.seen()).containsExactly(LETTERS));
   }
 
   @Test

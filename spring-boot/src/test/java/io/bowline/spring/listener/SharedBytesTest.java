@@ -48,7 +48,7 @@ final class SharedBytesTest {
     Message message = Message.to(Billing.TOPIC).body(buffer);
     Arrays.fill(buffer, (byte) '-');
     Billing billing = new Billing(Failing.class).with("bowline.listener.retry.attempts=2");
-    billing.run(context -> {
+    billing.run(_ -> {
       assertEquals(List.of("anna", "anna"), billing.handle(message));
       assertEquals("anna", new String(billing.broker.stored(Billing.DEAD).getFirst().body(), UTF_8));
     });

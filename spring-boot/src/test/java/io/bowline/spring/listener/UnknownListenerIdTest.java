@@ -74,7 +74,7 @@ final class UnknownListenerIdTest {
   void anIdThatDiffersMoreIsOnlyReported(String id) {
     worker()
         .with("bowline.listeners." + id + ".concurrency=3", "bowline.listeners.billing.tags=eu")
-        .run(context ->
+        .run(_ ->
             assertThat(warnings())
                 .singleElement()
                 .asString()
@@ -85,6 +85,6 @@ final class UnknownListenerIdTest {
   void aListenerWithoutAutoStartupIsNotReported() {
     worker()
         .with("bowline.listeners.billing.auto-startup=false")
-        .run(context -> assertThat(warnings()).isEmpty());
+        .run(_ -> assertThat(warnings()).isEmpty());
   }
 }

@@ -100,7 +100,7 @@ final class AppendAfterCommitTest {
             note(() -> append(context, "direct-" + answers.size()));
             note(() ->
                 transaction(context)
-                    .execute(status -> append(context, "joined-" + answers.size())));
+                    .execute(_ -> append(context, "joined-" + answers.size())));
           });
       String[] ids = {"direct-0", "joined-1", "direct-2", "joined-3", "direct-4", "joined-5"};
       assertEquals(List.of(ids), answers);
@@ -116,7 +116,7 @@ final class AppendAfterCommitTest {
           context, () -> note(() -> plain.inTransaction(in -> plain.append(in, message("plain")))));
       assertEquals(3, answers.size());
       answers.forEach(one -> assertTrue(one.contains("BEFORE_COMMIT"), answers::toString));
-      transaction(context).executeWithoutResult(status -> append(context, "next"));
+      transaction(context).executeWithoutResult(_ -> append(context, "next"));
       assertSent(context, "next");
     });
   }
@@ -135,7 +135,7 @@ final class AppendAfterCommitTest {
           };
       transaction(context)
           .executeWithoutResult(
-              status -> TransactionSynchronizationManager.registerSynchronization(callback));
+              _ -> TransactionSynchronizationManager.registerSynchronization(callback));
       assertEquals(1, answers.size());
       assertSent(context, trades.count() == 0 ? new String[0] : new String[] {"late"});
     });
@@ -149,7 +149,7 @@ final class AppendAfterCommitTest {
       afterEachEnd(
           context,
           () -> {
-            note(() -> fresh.execute(status -> append(context, "new-" + answers.size())));
+            note(() -> fresh.execute(_ -> append(context, "new-" + answers.size())));
             note(() -> append(context, "late-" + answers.size()));
           });
       assertSent(context, "new-0", "late-1", "new-2", "late-3", "new-4", "late-5");
@@ -165,13 +165,13 @@ final class AppendAfterCommitTest {
           new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
-              fresh.executeWithoutResult(status -> append(context, "inner"));
+              fresh.executeWithoutResult(_ -> append(context, "inner"));
               append(context, "outer");
             }
           };
       transaction(context)
           .executeWithoutResult(
-              status -> TransactionSynchronizationManager.registerSynchronization(callback));
+              _ -> TransactionSynchronizationManager.registerSynchronization(callback));
       assertSent(context, "inner", "outer");
     });
   }

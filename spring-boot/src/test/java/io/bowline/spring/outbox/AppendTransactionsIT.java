@@ -396,7 +396,7 @@ final class AppendTransactionsIT {
       AppendingService service, JdbcInboxBuilder builder) {
     AtomicInteger calls = new AtomicInteger();
     InboxHandler readAndWrite =
-        (message, connection) -> {
+        (_, connection) -> {
           var jdbc = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
           Long reserved = jdbc.queryForObject("select reserved + 1 from stock", Long.class);
           if (calls.incrementAndGet() == 1) {

@@ -80,7 +80,7 @@ public final class AppendingService {
   public static void commit(PlatformTransactionManager manager, Runnable work) {
     TransactionTemplate transaction = new TransactionTemplate(manager);
     transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-    transaction.executeWithoutResult(status -> work.run());
+    transaction.executeWithoutResult(_ -> work.run());
   }
 
   /** Creates a HibernateTransactionManager as a bean. Spring 7 has it in another package. */
@@ -135,7 +135,7 @@ public final class AppendingService {
   }
 
   List<Long> stored() {
-    return jdbc.query("select id from parcel order by id", (row, at) -> row.getLong(1));
+    return jdbc.query("select id from parcel order by id", (row, _) -> row.getLong(1));
   }
 
   /** Waits until the outbox is empty, and returns the ids of the parcels in its messages. */

@@ -93,17 +93,17 @@ final class DirectSendInTransactionTest {
       suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
       ReliableProducer plain = context.getBean(Bowline.class).producer("plain").open();
       new TransactionTemplate(manager)
-          .executeWithoutResult(status -> {
+          .executeWithoutResult(_ -> {
             assertJoins(context);
             assertTrue(plain.send(ORDER).join().awaitsCommit());
             OutsideTransaction.send(() -> context.getBean(BowlineSender.class).send(ORDER).join());
-            suspending.executeWithoutResult(none -> send.run());
+            suspending.executeWithoutResult(_ -> send.run());
             assertEquals(2, shop.broker.stored(Shop.TOPIC).size());
             runAfterTheEnd(send);
           });
       TransactionTemplate readOnly = new TransactionTemplate(manager);
       readOnly.setReadOnly(true);
-      readOnly.executeWithoutResult(status -> send.run());
+      readOnly.executeWithoutResult(_ -> send.run());
       assertEquals(7, shop.broker.stored(Shop.TOPIC).size());
     });
   }
@@ -128,7 +128,7 @@ final class DirectSendInTransactionTest {
     shop.run(context -> {
       shop.broker.kill();
       transactionsOf(context)
-          .executeWithoutResult(status -> {
+          .executeWithoutResult(_ -> {
             context.getBean(Shop.Trades.class).store("1");
             assertJoins(context);
           });
@@ -146,7 +146,7 @@ final class DirectSendInTransactionTest {
             .property("bowline.producer.max-block", "1s");
     shop.run(context -> {
       BowlineSender sender = context.getBean(BowlineSender.class);
-      transactionsOf(context).executeWithoutResult(status -> sender.send(ORDER.text("1")).join());
+      transactionsOf(context).executeWithoutResult(_ -> sender.send(ORDER.text("1")).join());
 
       Throwable early =
           assertThrows(CompletionException.class, sender.send(ORDER)::join).getCause();
@@ -172,7 +172,7 @@ final class DirectSendInTransactionTest {
       List<String> texts = IntStream.range(0, 20).mapToObj(Integer::toString).toList();
       for (int at = 0; at < texts.size(); at += 2) {
         Message first = ORDER.text(texts.get(at));
-        transactionsOf(context).executeWithoutResult(status -> sender.send(first).join());
+        transactionsOf(context).executeWithoutResult(_ -> sender.send(first).join());
         sender.send(ORDER.text(texts.get(at + 1))).join();
       }
       assertEquals(texts, textsAt(shop));
@@ -214,7 +214,7 @@ final class DirectSendInTransactionTest {
             RuntimeException.class,
             () ->
                 transactionsOf(context)
-                    .executeWithoutResult(status -> {
+                    .executeWithoutResult(_ -> {
                       assertJoins(context);
                       step.run();
                     }));
@@ -237,7 +237,7 @@ final class DirectSendInTransactionTest {
       assertThrows(
           SendException.class,
           () ->
-              limited.executeWithoutResult(status -> {
+              limited.executeWithoutResult(_ -> {
                 context.getBean(Shop.Trades.class).store("1");
                 sender.send(ORDER.text("rolled back")).join();
               }));
@@ -256,7 +256,7 @@ final class DirectSendInTransactionTest {
     shop.run(context -> {
       PlatformTransactionManager manager = context.getBean(PlatformTransactionManager.class);
       transactionsOf(context)
-          .executeWithoutResult(status ->
+          .executeWithoutResult(_ ->
               register(
                   new TransactionSynchronization() {
                     @Override
@@ -278,7 +278,7 @@ final class DirectSendInTransactionTest {
       assertEquals(0, context.getBeanNamesForType(JdbcOutbox.class).length);
       JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
       transactionsOf(context)
-          .executeWithoutResult(status -> {
+          .executeWithoutResult(_ -> {
             jdbc.execute("savepoint before");
             assertJoins(context);
             jdbc.execute("rollback to savepoint before");
@@ -322,7 +322,7 @@ final class DirectSendInTransactionTest {
     Shop shop = new Shop(false).property("bowline.outbox.relay.enabled", "false");
     shop.run(context -> {
       transactionsOf(context)
-          .executeWithoutResult(status -> {
+          .executeWithoutResult(_ -> {
             assertJoins(context);
             runAfterTheEnd(sendOf(context));
           });

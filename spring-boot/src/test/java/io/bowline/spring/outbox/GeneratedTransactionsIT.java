@@ -80,7 +80,7 @@ final class GeneratedTransactionsIT {
               new Outcome(
                   service.stored(),
                   service.jdbc.query(
-                      "select parcel from own_outbox order by place", (row, at) -> row.getLong(1)));
+                      "select parcel from own_outbox order by place", (row, _) -> row.getLong(1)));
           service.jdbc.update("delete from parcel");
           List<Generated> all = runSeeds(service, database, way, false);
           ageRows(service);
@@ -378,7 +378,7 @@ final class GeneratedTransactionsIT {
         mayStorePart = true;
       }
       try {
-        inner.executeWithoutResult(status -> runSteps(jpa, depth));
+        inner.executeWithoutResult(_ -> runSteps(jpa, depth));
       } catch (RuntimeException failure) {
         mayUndoPart = true;
         hasChangeWithoutMessage |= (hasSession && !jpa) || failure instanceof DataAccessException;

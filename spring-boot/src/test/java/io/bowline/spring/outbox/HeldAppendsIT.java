@@ -154,7 +154,7 @@ final class HeldAppendsIT {
   private static List<Long> numbers(AppendingService service) {
     return service.jdbc.query(
         "select key_number from bowline_outbox where key_name = ? order by id",
-        (row, at) -> row.getLong(1),
+        (row, _) -> row.getLong(1),
         KEY);
   }
 
@@ -209,7 +209,7 @@ final class HeldAppendsIT {
                   .transactions(SpringTransactions.ofInbox(service.jpaBean, pool)))) {
         try (JdbcInbox inbox = builder.purgeByHand().open()) {
           JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-          InboxHandler ordering = (message, connection) -> order(outbox, connection);
+          InboxHandler ordering = (_, connection) -> order(outbox, connection);
           awaitRoundTrips(
               byDriver(3, 4, 0), () -> assertDoesNotThrow(() -> handle(inbox, ordering)));
           test.accept(service, inbox);
@@ -235,7 +235,7 @@ final class HeldAppendsIT {
           "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
       int before = service.stored().size();
       InboxHandler refused =
-          (message, connection) -> {
+          (_, connection) -> {
             order(outbox, connection);
             outbox.append(connection, AppendingService.message("bad", 0));
           };
@@ -270,7 +270,7 @@ final class HeldAppendsIT {
       Runnable lookInNextTransaction =
           () -> commit(service.ofLibrary, () -> seen.add(describeSession.apply(service.jdbc)));
       InboxHandler looking =
-          (message, connection) ->
+          (_, connection) ->
               seen.add(
                   describeSession.apply(
                       new JdbcTemplate(new SingleConnectionDataSource(connection, true))));
@@ -279,7 +279,7 @@ final class HeldAppendsIT {
         lookInNextTransaction.run();
       }
       InboxHandler failing =
-          (message, connection) -> {
+          (_, _) -> {
             throw new UnsupportedOperationException("The handler fails");
           };
       assertThrows(UnsupportedOperationException.class, () -> handle(inbox, failing));
@@ -299,7 +299,7 @@ final class HeldAppendsIT {
       int before = service.stored().size();
       AtomicInteger calls = new AtomicInteger();
       InboxHandler rollingBackOnce =
-          (message, connection) -> {
+          (_, connection) -> {
             if (calls.incrementAndGet() == 1) {
               execute(connection, "call roll_back()");
             }
@@ -366,16 +366,16 @@ final class HeldAppendsIT {
     List<ForeignCommit> ways =
         new ArrayList<>(
             List.of(
-                early -> Connection::commit,
-                early -> late -> late.setAutoCommit(true),
-                early -> late -> late.getMetaData().getConnection().commit(),
+                _ -> Connection::commit,
+                _ -> late -> late.setAutoCommit(true),
+                _ -> late -> late.getMetaData().getConnection().commit(),
                 early -> {
                   PreparedStatement statement = early.prepareStatement("commit");
-                  return late -> statement.execute();
+                  return _ -> statement.execute();
                 },
                 early -> {
                   Connection ofDriver = early.unwrap(Connection.class);
-                  return late -> ofDriver.commit();
+                  return _ -> ofDriver.commit();
                 },
                 early -> {
                   ResultSet rows = early.getMetaData().getTableTypes();
@@ -383,12 +383,12 @@ final class HeldAppendsIT {
                       rows.getStatement() == null
                           ? early.createStatement().executeQuery("select 1")
                           : rows;
-                  return late -> own.getStatement().getConnection().commit();
+                  return _ -> own.getStatement().getConnection().commit();
                 }));
     if (isOn("postgresql")) {
       ways.add(early -> {
         Array array = early.createArrayOf("text", new String[] {"a"});
-        return late -> array.getResultSet().getStatement().getConnection().commit();
+        return _ -> array.getResultSet().getStatement().getConnection().commit();
       });
     }
     run(service -> {
@@ -515,7 +515,7 @@ final class HeldAppendsIT {
       for (PlatformTransactionManager manager : List.of(service.jdbcBean, service.jpaBean)) {
         TransactionTemplate reading = new TransactionTemplate(manager);
         reading.setReadOnly(true);
-        reading.executeWithoutResult(any ->
+        reading.executeWithoutResult(_ ->
             assertThat(DataSourceUtils.getConnection(poolOf(service)).getClass().getName())
                 .startsWith("com.zaxxer.hikari"));
       }
@@ -716,7 +716,7 @@ final class HeldAppendsIT {
   private static void timeOutOnLockedRow(AppendingService service) {
     withRival(
         service,
-        rival ->
+        _ ->
             assertThrows(
                 DataAccessException.class,
                 () -> service.jdbc.execute("select id from stock where id = 2 for update nowait")));

@@ -117,7 +117,7 @@ final class JdbcInsideJpaIT {
                 service.ofLibrary,
                 () -> service.jdbc.update("delete from parcel where id = ?", id));
           };
-      job.executeWithoutResult(status -> work.accept(10));
+      job.executeWithoutResult(_ -> work.accept(10));
       assertThat(output)
           .containsOnlyOnce("has to join JPA transaction " + job.getName())
           .doesNotContain(job.getName() + " failed");
@@ -214,7 +214,7 @@ final class JdbcInsideJpaIT {
       Runnable work =
           () -> {
             service.append(KEY, 1);
-            serializable.executeWithoutResult(status -> {
+            serializable.executeWithoutResult(_ -> {
               service.insert(1);
               TransactionSynchronizationManager.registerSynchronization(callback);
             });
@@ -360,7 +360,7 @@ final class JdbcInsideJpaIT {
       var withoutJpa = new TransactionTemplate(service.jpaBean);
       withoutJpa.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
       Runnable append = () -> commit(service.jdbcBean, () -> service.append(KEY, 2));
-      commit(service.jpaBean, () -> withoutJpa.executeWithoutResult(status -> append.run()));
+      commit(service.jpaBean, () -> withoutJpa.executeWithoutResult(_ -> append.run()));
       assertEquals(List.of(2L), service.awaitSent());
     });
   }

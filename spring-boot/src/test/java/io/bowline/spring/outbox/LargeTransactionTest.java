@@ -25,12 +25,12 @@ final class LargeTransactionTest {
     context
         .getBean(TransactionTemplate.class)
         .executeWithoutResult(
-            status -> IntStream.of(keysOfAppends).forEach(keys -> outbox.append(newKeys(keys))));
+            _ -> IntStream.of(keysOfAppends).forEach(keys -> outbox.append(newKeys(keys))));
   }
 
   private static List<Message> newKeys(int count) {
     return IntStream.range(0, count)
-        .mapToObj(any -> Message.to(Shop.TOPIC).key(UUID.randomUUID().toString()))
+        .mapToObj(_ -> Message.to(Shop.TOPIC).key(UUID.randomUUID().toString()))
         .toList();
   }
 

@@ -43,7 +43,7 @@ final class OutboxValuesTest {
   private static List<Object> append(
       ApplicationContext context, int messages, Consumer<TransactionalOutbox> work) {
     new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-        .executeWithoutResult(status -> work.accept(context.getBean(TransactionalOutbox.class)));
+        .executeWithoutResult(_ -> work.accept(context.getBean(TransactionalOutbox.class)));
     List<Object> seen = context.getBean(Beans.class).seen();
     Patience.until("all arrive", () -> seen.size() == messages, () -> seen);
     return seen;
@@ -88,7 +88,7 @@ final class OutboxValuesTest {
           new TransactionalOutbox(rows, database, context.getBean(ValueCodecs.class));
       assertEquals(
           List.of("Deduction {\"beans\":1}"),
-          append(context, 1, usual -> own.append(Shop.TOPIC, "k", value)));
+          append(context, 1, _ -> own.append(Shop.TOPIC, "k", value)));
     });
   }
 
@@ -139,7 +139,7 @@ final class OutboxValuesTest {
               };
           assertThrows(
               DataAccessException.class,
-              () -> transaction.executeWithoutResult(status -> buy.run()));
+              () -> transaction.executeWithoutResult(_ -> buy.run()));
           assertEquals(0, trades.count());
         });
   }

@@ -23,7 +23,7 @@ final class OutboxWithoutRelayMetricsTest {
     context
         .getBean(TransactionTemplate.class)
         .executeWithoutResult(
-            status -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, "anna", "1"));
+            _ -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, "anna", "1"));
   }
 
   @Test

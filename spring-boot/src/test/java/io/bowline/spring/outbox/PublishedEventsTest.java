@@ -76,7 +76,7 @@ final class PublishedEventsTest {
           });
       inTransaction(
           context,
-          status -> {
+          _ -> {
             context.publishEvent(new Deducted("anna", 2));
             context.publishEvent("an event without the annotation");
             context.getBean(TransactionalOutbox.class).append(new Deducted("anna", 3));
@@ -105,7 +105,7 @@ final class PublishedEventsTest {
               () ->
                   inTransaction(
                       context,
-                      status -> {
+                      _ -> {
                         trades.store("1");
                         assertThrows(
                             IllegalArgumentException.class,
@@ -126,7 +126,7 @@ final class PublishedEventsTest {
               .withConfiguration(
                   AutoConfigurations.of(
                       BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
-              .run(child -> inTransaction(parent, status -> child.publishEvent(event)));
+              .run(child -> inTransaction(parent, _ -> child.publishEvent(event)));
           assertEquals(List.of(event), sent(parent));
         });
   }
@@ -166,10 +166,10 @@ final class PublishedEventsTest {
             if (event.equals(new Granted(1))) {
               assertFailsCommit(context, event);
             } else {
-              inTransaction(context, status -> context.publishEvent(event));
+              inTransaction(context, _ -> context.publishEvent(event));
             }
           }
-          inTransaction(context, status -> context.publishEvent(new Granted(1)));
+          inTransaction(context, _ -> context.publishEvent(new Granted(1)));
           assertEquals(3, tester.sent(Shop.TOPIC).size());
         });
   }
@@ -181,7 +181,7 @@ final class PublishedEventsTest {
         () ->
             inTransaction(
                 context,
-                status -> {
+                _ -> {
                   trades.store("1");
                   assertThrows(RuntimeException.class, () -> context.publishEvent(event));
                 }));
@@ -226,7 +226,7 @@ final class PublishedEventsTest {
         .with(AfterCommit.class)
         .with(BowlineTester.class)
         .run(context -> {
-          inTransaction(context, status -> context.publishEvent("done"));
+          inTransaction(context, _ -> context.publishEvent("done"));
           assertEquals(
               List.of(new Granted(4)),
               context.getBean(BowlineTester.class).sent(Shop.TOPIC, Granted.class));
@@ -243,7 +243,7 @@ final class PublishedEventsTest {
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
           inTransaction(
               context,
-              status -> {
+              _ -> {
                 events.subList(0, 30).forEach(outbox::append);
                 outbox.append(outbox.message(events.get(30)).header("tenant", "north"));
                 events.forEach(context::publishEvent);
@@ -271,7 +271,7 @@ final class PublishedEventsTest {
                 context.publishEvent(event);
                 outbox.append(new Deducted("anna", 1));
               });
-          inTransaction(context, status -> outbox.append(event));
+          inTransaction(context, _ -> outbox.append(event));
           assertEquals(List.of(event, event, event), sent(context));
         });
   }
@@ -286,7 +286,7 @@ final class PublishedEventsTest {
           for (UnaryOperator<Message> change :
               List.<UnaryOperator<Message>>of(m -> m.id("own"), m -> m.header("a", "b"))) {
             Consumer<TransactionStatus> both =
-                status -> {
+                _ -> {
                   context.publishEvent(event);
                   Message second = change.apply(outbox.message(event));
                   assertThrows(IllegalStateException.class, () -> outbox.append(second));
@@ -317,7 +317,7 @@ final class PublishedEventsTest {
         .with(Announcer.class)
         .with(BowlineTester.class)
         .run(context -> {
-          inTransaction(context, status -> context.publishEvent(event));
+          inTransaction(context, _ -> context.publishEvent(event));
           assertEquals(List.of(event), sent(context));
         });
   }
@@ -356,7 +356,7 @@ final class PublishedEventsTest {
             context.getBean(BowlineSender.class).send(new WrongEvents.Staged("sent")).join();
             context.getBean(BowlineTester.class).awaitIdle();
             inTransaction(
-                context, status -> context.publishEvent(new WrongEvents.Staged("published")));
+                context, _ -> context.publishEvent(new WrongEvents.Staged("published")));
             context.getBean(BowlineTester.class).awaitIdle();
           }
           assertEquals(

@@ -104,7 +104,7 @@ final class RoutedAppendsIT {
   private static void runAfterTimeout(PlatformTransactionManager manager, Runnable work) {
     TransactionTemplate expired = new TransactionTemplate(manager);
     expired.setTimeout(0);
-    expired.executeWithoutResult(status -> work.run());
+    expired.executeWithoutResult(_ -> work.run());
   }
 
   /** A login that may only read stands in for the replica. */
@@ -131,7 +131,7 @@ final class RoutedAppendsIT {
         service -> {
           TransactionTemplate reading = new TransactionTemplate(service.jdbcBean);
           reading.setReadOnly(true);
-          reading.executeWithoutResult(status -> {
+          reading.executeWithoutResult(_ -> {
             service.stored();
             TransactionSynchronizationManager.registerSynchronization(
                 new TransactionSynchronization() {

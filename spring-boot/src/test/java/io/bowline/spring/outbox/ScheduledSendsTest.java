@@ -41,7 +41,7 @@ final class ScheduledSendsTest {
   private static void commit(ApplicationContext context, Consumer<TransactionalOutbox> work) {
     context
         .getBean(TransactionTemplate.class)
-        .executeWithoutResult(status -> work.accept(context.getBean(TransactionalOutbox.class)));
+        .executeWithoutResult(_ -> work.accept(context.getBean(TransactionalOutbox.class)));
   }
 
   private static List<String> scheduled(ApplicationContext context) {

@@ -85,7 +85,7 @@ enum TransactionAdapter {
   }
 
   private static ManagedTransactions ownManager(DataSource pool) {
-    return (timeout, work) -> {
+    return (_, work) -> {
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);
         try {
@@ -110,7 +110,7 @@ enum TransactionAdapter {
       throws Exception {
     try (JdbcInbox inbox = settings.purgeByHand().open()) {
       inbox
-          .handler((message, connection) -> work.run(outbox, connection))
+          .handler((_, connection) -> work.run(outbox, connection))
           .handle(ReceivedMessageFactory.withStamp("orders", "anna", UUID.randomUUID().toString()));
     }
   }

@@ -71,7 +71,7 @@ final class TransactionalOutboxTest {
             status.setRollbackOnly();
           });
       assertEquals(0, context.getBean(Trades.class).count());
-      transaction(context).executeWithoutResult(status -> buy(context, "committed"));
+      transaction(context).executeWithoutResult(_ -> buy(context, "committed"));
       assertEquals(1, context.getBean(Trades.class).count());
       awaitSent(context, "committed");
     });
@@ -82,7 +82,7 @@ final class TransactionalOutboxTest {
     shop.property("bowline.outbox.lock-timeout", "1s")
         .run(context -> {
           JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
-          transaction(context).executeWithoutResult(status -> buy(context, "first"));
+          transaction(context).executeWithoutResult(_ -> buy(context, "first"));
           try (Connection other = context.getBean(DataSource.class).getConnection()) {
             other.setAutoCommit(false);
             outbox.append(other, message("open"));
@@ -91,7 +91,7 @@ final class TransactionalOutboxTest {
                     RuntimeException.class,
                     () ->
                         transaction(context)
-                            .executeWithoutResult(status -> buy(context, "behind")));
+                            .executeWithoutResult(_ -> buy(context, "behind")));
             String said = String.valueOf(failure.getCause());
             assertTrue(said.contains("within 1 s") && said.contains("user-7"), said);
             other.rollback();
@@ -125,7 +125,7 @@ final class TransactionalOutboxTest {
         .run(context -> {
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
           List<Message> untilNextCount = Collections.nCopies(1_000, message("waiting"));
-          transaction(context).executeWithoutResult(status -> outbox.append(untilNextCount));
+          transaction(context).executeWithoutResult(_ -> outbox.append(untilNextCount));
           assertCaughtFailurePreventsCommit(
               context, OutboxFull.class, () -> outbox.append(message("refused")));
         });
@@ -149,7 +149,7 @@ final class TransactionalOutboxTest {
         DataAccessException.class,
         () ->
             transaction(context)
-                .executeWithoutResult(status -> {
+                .executeWithoutResult(_ -> {
                   trades.store("without a message");
                   assertThrows(failure, write);
                 }));
@@ -175,7 +175,7 @@ final class TransactionalOutboxTest {
       Exception refused =
           assertThrows(
               IllegalStateException.class,
-              () -> elsewhere.execute(status -> outbox.append(message("m"))));
+              () -> elsewhere.execute(_ -> outbox.append(message("m"))));
       assertTrue(refused.toString().contains("data source"), refused::toString);
       assertEquals(0, context.getBean(JdbcOutbox.class).pending().rows());
     });
@@ -190,7 +190,7 @@ final class TransactionalOutboxTest {
       Exception refused =
           assertThrows(
               IllegalStateException.class,
-              () -> reading.execute(status -> outbox.append(message("m"))));
+              () -> reading.execute(_ -> outbox.append(message("m"))));
       assertTrue(refused.toString().contains("read-only"), refused::toString);
     });
   }
@@ -199,7 +199,7 @@ final class TransactionalOutboxTest {
   void theServiceStartsAndStoresWhileItsBrokerIsAway() {
     shop.broker.kill();
     shop.run(context -> {
-      transaction(context).executeWithoutResult(status -> buy(context, "m"));
+      transaction(context).executeWithoutResult(_ -> buy(context, "m"));
       shop.broker.start();
       awaitSent(context, "m");
     });

@@ -89,7 +89,7 @@ final class BatchFailuresTest {
 
     @Override
     void book(List<Received> messages) {
-      new TransactionTemplate(manager).executeWithoutResult(status -> super.book(messages));
+      new TransactionTemplate(manager).executeWithoutResult(_ -> super.book(messages));
     }
   }
 

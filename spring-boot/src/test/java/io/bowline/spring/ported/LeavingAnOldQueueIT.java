@@ -90,7 +90,7 @@ final class LeavingAnOldQueueIT {
   }
 
   private static List<String> invoices(MigratingService service) {
-    return service.jdbc.query("select body from invoice order by id", (row, n) -> row.getString(1));
+    return service.jdbc.query("select body from invoice order by id", (row, _) -> row.getString(1));
   }
 
   @ParameterizedTest

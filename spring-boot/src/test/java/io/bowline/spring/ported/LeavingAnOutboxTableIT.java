@@ -86,7 +86,7 @@ final class LeavingAnOutboxTableIT {
       ConfigurableApplicationContext instance = instances.get(number / 4 % instances.size());
       instance
           .getBean(TransactionTemplate.class)
-          .executeWithoutResult(transaction -> {
+          .executeWithoutResult(_ -> {
             Integer count =
                 instance
                     .getBean(JdbcTemplate.class)
@@ -176,7 +176,7 @@ final class LeavingAnOutboxTableIT {
         jdbc
             .query(
                 "select id, orders from customer",
-                (row, n) -> ordersOf(row.getString(1), row.getInt(2)))
+                (row, _) -> ordersOf(row.getString(1), row.getInt(2)))
             .stream()
             .flatMap(List::stream)
             .toList();

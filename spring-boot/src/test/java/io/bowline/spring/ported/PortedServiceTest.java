@@ -165,7 +165,7 @@ final class PortedServiceTest {
             from("rabbitmq", Payments.class, SpringJson.amqpConverter()))) {
       service
           .with(SNAKES)
-          .run(context ->
+          .run(_ ->
               assertEquals(
                   List.of(new Payment("1")),
                   service.handle(Billing.order("hunter2"), Billing.order("{\"orderId\":\"1\"}"))));
@@ -209,7 +209,7 @@ final class PortedServiceTest {
     from("kafka", Texts.class, OwnFactory.class)
         .with(ignored + ",containers")
         .with(SpringJson.serializers())
-        .run(context -> {});
+        .run(_ -> {});
   }
 
   @Test

@@ -151,6 +151,6 @@ final class ManyDatabasesIT {
             context
                 .getBean(TransactionTemplate.class)
                 .executeWithoutResult(
-                    status -> context.getBean(TransactionalOutbox.class).append(order)));
+                    _ -> context.getBean(TransactionalOutbox.class).append(order)));
   }
 }

@@ -122,7 +122,7 @@ public final class TenantShopProcess {
     public void placeOrder(String tenant, int customer) {
       jdbc.query(
               "update customer set orders = orders + 1 where id = ? and buying returning orders",
-              (row, at) -> new Order(tenant, customer, row.getInt(1)),
+              (row, _) -> new Order(tenant, customer, row.getInt(1)),
               customer)
           .forEach(order ->
               outbox.append(

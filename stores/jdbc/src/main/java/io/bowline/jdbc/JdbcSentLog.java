@@ -91,7 +91,7 @@ public final class JdbcSentLog implements SentLog, Purging {
   public void add(List<SentMark> marks) {
     Map<SentChain, List<SentMark>> byChain = new LinkedHashMap<>();
     for (SentMark mark : marks) {
-      byChain.computeIfAbsent(mark.chain(), fresh -> new ArrayList<>()).add(mark);
+      byChain.computeIfAbsent(mark.chain(), _ -> new ArrayList<>()).add(mark);
     }
     transactions.run(
         "Recording " + marks.size() + " marks of what was sent",

@@ -184,7 +184,7 @@ public final class JdbcVersionGuard {
             message.origin());
     try {
       transactionRunner.processOnce(
-          List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
+          List.of(message), claim, (_, connection) -> work.handle(message, connection));
     } catch (Throwable failure) {
       claim.onFailed();
       if (!(failure instanceof Postponed) && claim.mayBeOvertakenAfterFailure()) {
@@ -257,8 +257,8 @@ public final class JdbcVersionGuard {
     }
     transactionRunner.processOnce(
         List.of(message),
-        (transaction, all) -> all,
-        (fresh, connection) -> work.handle(message, connection));
+        (_, all) -> all,
+        (_, connection) -> work.handle(message, connection));
   }
 
   /**

@@ -198,7 +198,7 @@ public final class AllStores {
     List<String> effects = new ArrayList<>();
     for (int process = 0; process < 2; process++) {
       try (JdbcInbox inbox = JdbcInbox.in(database, name).open()) {
-        inbox.handler((message, connection) -> effects.add(message.id())).handle(message(1));
+        inbox.handler((message, _) -> effects.add(message.id())).handle(message(1));
       }
     }
     assertEquals(List.of("m1"), effects);
@@ -208,7 +208,7 @@ public final class AllStores {
     List<String> effects = new ArrayList<>();
     for (long number : new long[] {1, 1, 2, 2}) {
       JdbcVersionGuard guard = JdbcVersionGuard.in(database, name).open();
-      guard.handler((message, connection) -> effects.add(message.id())).handle(message(number));
+      guard.handler((message, _) -> effects.add(message.id())).handle(message(number));
     }
     assertEquals(List.of("m1", "m2"), effects);
   }
@@ -280,7 +280,7 @@ public final class AllStores {
     try (JdbcInbox inbox = JdbcInbox.in(database, name).open()) {
       List<String> effects = new ArrayList<>();
       inbox
-          .batchHandler((fresh, connection) -> fresh.forEach(one -> effects.add(one.id())))
+          .batchHandler((fresh, _) -> fresh.forEach(one -> effects.add(one.id())))
           .handle(List.of(message(1), message(2), message(3)));
       assertEquals(List.of("m2", "m3"), effects);
       new JdbcTransactionRunner(database)

@@ -40,7 +40,7 @@ public final class FickleSource {
         Proxy.newProxyInstance(
             FickleSource.class.getClassLoader(),
             new Class<?>[] {DataSource.class},
-            (proxy, method, arguments) ->
+            (_, method, arguments) ->
                 method.getName().equals("getConnection")
                     ? connection()
                     : invoked(database, method, arguments));
@@ -78,7 +78,7 @@ public final class FickleSource {
         Proxy.newProxyInstance(
             FickleSource.class.getClassLoader(),
             new Class<?>[] {Connection.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("setReadOnly") && staysReadOnly) {
                 return null; // MySQL's driver would set it on the server
               }

@@ -87,9 +87,9 @@ final class InboxColumnsUpgradeIT {
       var refusal =
           assertThrows(
               IllegalStateException.class,
-              () -> consumer.start(inbox.handler((message, connection) -> {})));
+              () -> consumer.start(inbox.handler((_, _) -> {})));
       JdbcSchema.of(database).create();
-      consumer.start(inbox.handler((message, connection) -> {})).close();
+      consumer.start(inbox.handler((_, _) -> {})).close();
 
       assertTrue(
           String.valueOf(refusal.getMessage()).contains("bowline/schema-"), refusal.getMessage());

@@ -59,7 +59,7 @@ final class JakartaTransactionsIT {
     @Test
     void anSqlErrorThatACallbackCaughtIsNotAcknowledged() throws Exception {
       Handler handler =
-          inbox.handler((message, connection) -> {
+          inbox.handler((message, _) -> {
             deduct(message);
             beforeCompletion(() -> assertThrows(SQLException.class, () -> sql("no statement")));
           });
@@ -81,7 +81,7 @@ final class JakartaTransactionsIT {
       AtomicInteger calls = new AtomicInteger();
 
       inbox
-          .handler((message, connection) -> {
+          .handler((message, _) -> {
             deduct(message);
             if (calls.incrementAndGet() == 1) {
               sql("insert into " + table + " values (1)");
@@ -141,7 +141,7 @@ final class JakartaTransactionsIT {
       String table = "deferred_" + UUID.randomUUID().toString().replace('-', '_');
       sql("create table " + table + " (n int unique deferrable initially deferred)");
       Handler handler =
-          inbox.handler((message, connection) -> sql("insert into " + table + " values (1), (1)"));
+          inbox.handler((_, _) -> sql("insert into " + table + " values (1), (1)"));
 
       SQLException refused =
           assertThrows(SQLException.class, () -> handler.handle(fixture.message("m1")));
@@ -167,9 +167,9 @@ final class JakartaTransactionsIT {
     /** The manager takes the connection away, so that the inbox cannot restore its session. */
     @Test
     void aHandlerFailsAfterTheManagersTimeoutAndItsRetryRestoresTheSession() throws Exception {
-      Handler prompt = inbox.handler((message, connection) -> deduct(message));
+      Handler prompt = inbox.handler((message, _) -> deduct(message));
       Handler slow =
-          inbox.handler((message, connection) -> {
+          inbox.handler((message, _) -> {
             deduct(message);
             Patience.until(
                 "the transaction is rolled back",
@@ -203,8 +203,8 @@ final class JakartaTransactionsIT {
 
     @Test
     void theSessionKeepsItsIdleLimit() throws Exception {
-      inbox.handler((message, connection) -> deduct(message)).handle(fixture.message("m1"));
-      inbox.handler((message, connection) -> deduct(message)).handle(fixture.message("m2"));
+      inbox.handler((message, _) -> deduct(message)).handle(fixture.message("m1"));
+      inbox.handler((message, _) -> deduct(message)).handle(fixture.message("m2"));
 
       assertEquals(0, new InboxFixture(pool).count(LIMIT_DIFFERS));
     }
@@ -374,7 +374,7 @@ final class JakartaTransactionsIT {
       IOException planned = new IOException("planned");
       AtomicInteger calls = new AtomicInteger();
       Handler handler =
-          inbox.handler((received, connection) -> {
+          inbox.handler((received, _) -> {
             deduct(received);
             outbox.append(message);
             if (calls.incrementAndGet() == 1) {
@@ -393,7 +393,7 @@ final class JakartaTransactionsIT {
 
     @Test
     void aHandlerWhoseTransactionIsMarkedForRollbackFails() throws Exception {
-      Handler handler = inbox.handler((received, connection) -> MANAGER.setRollbackOnly());
+      Handler handler = inbox.handler((_, _) -> MANAGER.setRollbackOnly());
 
       Exception failure =
           assertThrows(RollbackException.class, () -> handler.handle(fixture.message("m1")));
@@ -404,7 +404,7 @@ final class JakartaTransactionsIT {
     @Test
     void aHandlerDoesNotJoinATransactionOfItsThread() throws Exception {
       MANAGER.begin();
-      inbox.handler((received, connection) -> deduct(received)).handle(fixture.message("m1"));
+      inbox.handler((received, _) -> deduct(received)).handle(fixture.message("m1"));
       MANAGER.rollback();
 
       assertEquals(1, fixture.effects("m1"));
@@ -424,7 +424,7 @@ final class JakartaTransactionsIT {
         assertTrue(refused.toString().contains("does not take part"), refused::toString);
 
         try (JdbcInbox unusable = JdbcInbox.in(other, "billing").transactions(wrong).open()) {
-          Handler handler = unusable.handler((received, connection) -> {});
+          Handler handler = unusable.handler((_, _) -> {});
           assertThrows(
               IllegalStateException.class,
               () -> bowline.consumer("orders", "billing").start(handler));
@@ -468,7 +468,7 @@ final class JakartaTransactionsIT {
     @Test
     void aFailedAppendPreventsTheCommit() throws Exception {
       JdbcOutbox refusing =
-          outbox.intercept(any -> {
+          outbox.intercept(_ -> {
             throw new IllegalArgumentException("planned");
           });
       beginOrder();
@@ -498,7 +498,7 @@ final class JakartaTransactionsIT {
       assertThrows(
           IOException.class,
           () ->
-              outbox.inTransaction(connection -> {
+              outbox.inTransaction(_ -> {
                 throw new IOException("planned");
               }));
       assertThrows(RollbackException.class, MANAGER::commit);
@@ -508,7 +508,7 @@ final class JakartaTransactionsIT {
       MANAGER.rollback();
       assertOrdersAndMessages(0);
 
-      outbox.inTransaction(connection -> {
+      outbox.inTransaction(_ -> {
         deduct(fixture.message("order"));
         return outbox.append(message);
       });

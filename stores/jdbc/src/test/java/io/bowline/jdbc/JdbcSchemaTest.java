@@ -70,7 +70,7 @@ final class JdbcSchemaTest {
         new JdbcTransactionRunner(TestDatabases.h2(), TestDatabases.LANES);
     String said =
         String.valueOf(
-            assertThrows(IllegalStateException.class, () -> transactions.run("A test", t -> 1))
+            assertThrows(IllegalStateException.class, () -> transactions.run("A test", _ -> 1))
                 .getMessage());
     assertTrue(said.contains("bowline_gap_lane"), said);
     assertTrue(said.contains("bowline/schema-h2.sql"), said);

@@ -96,7 +96,7 @@ final class LargeTransactionWarningTest {
   void theAppendsOfAJakartaTransactionCountTogether() throws Exception {
     try (AgroalDataSource pool = Narayana.pool(address, "org.h2.Driver")) {
       JdbcOutbox joining = createOutbox(pool).transactions(JakartaTransactions.of(MANAGER, pool));
-      joining.inTransaction(connection -> joining.append(ONE_MORE));
+      joining.inTransaction(_ -> joining.append(ONE_MORE));
       MANAGER.begin();
       try {
         joining.append(MOST);

@@ -118,7 +118,7 @@ final class OutboxDefaultsIT {
           bowline
               .consumer("requests", name)
               .start(
-                  inbox.handler((request, connection) -> {
+                  inbox.handler((_, connection) -> {
                     outbox.append(connection, order("late"));
                     commitOnAnotherThread(order("early"));
                   }));

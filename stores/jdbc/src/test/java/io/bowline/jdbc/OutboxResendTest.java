@@ -145,7 +145,7 @@ final class OutboxResendTest {
   @SuppressWarnings("try") // a consumer runs while the block does
   void aConsumerWithAnInboxAppliesItOnce() throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, "beans").purgeByHand().open();
-        var consumer = bowline.consumer(TOPIC, "beans").start(inbox.handler(this::apply));
+        var _ = bowline.consumer(TOPIC, "beans").start(inbox.handler(this::apply));
         OutboxRelay relay = relay()) {
       append("a", "b");
       Patience.until("both are applied", () -> applied.size() == 2);

@@ -57,7 +57,7 @@ final class RelayBatchingTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {OutboxStore.class},
-            (proxy, called, arguments) -> {
+            (_, called, arguments) -> {
               before.run(called.getName());
               return called.invoke(outbox, arguments);
             });

@@ -102,7 +102,7 @@ final class ServerPoliciesIT {
 
   private static void startInbox(DataSource database) {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
-      start(inbox.handler((message, connection) -> {}));
+      start(inbox.handler((_, _) -> {}));
     }
   }
 
@@ -165,7 +165,7 @@ final class ServerPoliciesIT {
         IntStream.range(0, 1_100).mapToObj(i -> fixture.message("m" + i)).toList();
     List<Received> handled = new ArrayList<>();
     try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
-      BatchHandler handler = inbox.batchHandler((messages, connection) -> handled.addAll(messages));
+      BatchHandler handler = inbox.batchHandler((messages, _) -> handled.addAll(messages));
       handler.handle(batch);
       handler.handle(batch);
     }
@@ -176,7 +176,7 @@ final class ServerPoliciesIT {
     List<String> seen = new ArrayList<>();
     try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
       inbox
-          .handler((message, connection) -> seen.add(value(connection, query)))
+          .handler((_, connection) -> seen.add(value(connection, query)))
           .handle(fixture.message("m"));
     }
     return seen.getFirst();
@@ -198,7 +198,7 @@ final class ServerPoliciesIT {
     JdbcVersionGuard.in(fixture.database, "billing")
         .passUnnumbered()
         .open()
-        .handler((message, connection) -> seen.add(value(connection, "show synchronous_commit")))
+        .handler((_, connection) -> seen.add(value(connection, "show synchronous_commit")))
         .handle(fixture.message("m"));
     assertEquals(List.of("on"), seen);
   }
@@ -227,7 +227,7 @@ final class ServerPoliciesIT {
       Health health =
           bowline
               .consumer("orders", "billing")
-              .start(inbox.handler((message, connection) -> {}))
+              .start(inbox.handler((_, _) -> {}))
               .health();
       assertEquals(Health.Status.DEGRADED, health.status());
       assertTrue(health.reason().contains("server_encoding is LATIN1"), health.reason());
@@ -264,7 +264,7 @@ final class ServerPoliciesIT {
       var consumer =
           bowline
               .consumer("orders", "billing")
-              .start(inbox.handler((message, connection) -> handled.add(message.id())));
+              .start(inbox.handler((message, _) -> handled.add(message.id())));
 
       Patience.until("both are handled", () -> handled.containsAll(List.of(longest, "due")));
       assertFalse(consumer.health().reason().contains("is a risk"), consumer.health()::reason);
@@ -289,7 +289,7 @@ final class ServerPoliciesIT {
     assertNames("table bowline_inbox has the engine MyISAM", () -> startInbox(database));
     assertNames(
         "table bowline_version has the engine MyISAM",
-        () -> start(JdbcVersionGuard.in(database, "billing").open().handler((m, c) -> {})));
+        () -> start(JdbcVersionGuard.in(database, "billing").open().handler((_, _) -> {})));
     assertNames("alter table bowline_outbox engine=InnoDB", () -> append(database));
     assertEquals("0", value(database, "select count(*) from bowline_outbox"));
     assertNames("table bowline_fence", () -> new AllStores(database).fence(1));

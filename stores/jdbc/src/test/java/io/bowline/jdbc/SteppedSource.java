@@ -45,7 +45,7 @@ public final class SteppedSource {
         Proxy.newProxyInstance(
             SteppedSource.class.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) -> call(real, method, arguments, connection)));
+            (_, method, arguments) -> call(real, method, arguments, connection)));
   }
 
   private @Nullable Object call(

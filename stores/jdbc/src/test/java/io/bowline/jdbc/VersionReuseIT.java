@@ -98,7 +98,7 @@ final class VersionReuseIT {
     assertTrue(guard().open().admit("new1"));
     assertTrue(guard.admit("new1"));
     Handler failing =
-        guard.handler((message, connection) -> {
+        guard.handler((_, _) -> {
           throw new IllegalStateException("a test");
         });
     assertThrows(IllegalStateException.class, () -> failing.handle(reused));

@@ -250,7 +250,7 @@ public final class MongoInbox {
 
     @Override
     public void handle(Received message) throws Exception {
-      processOnce(List.of(message), (fresh, session) -> work.handle(message, session));
+      processOnce(List.of(message), (_, session) -> work.handle(message, session));
     }
   }
 

@@ -67,7 +67,7 @@ final class MongoBadDaysIT {
 
   @Test
   void messagesWhoseCommitsAreLostAreReportedAsMissing() {
-    bowline.consumer("orders", "billing").gapStore(gaps).start(message -> {});
+    bowline.consumer("orders", "billing").gapStore(gaps).start(_ -> {});
     MongoCollection<Document> chains = database.getCollection("bowline_gap_chain");
     process(3);
     List<Document> backup = chains.find().into(new ArrayList<>());
@@ -120,7 +120,7 @@ final class MongoBadDaysIT {
             .consumer("orders", "billing")
             .start(
                 MongoInbox.in(TestDatabase.client(), name, "billing")
-                    .handler((message, session) -> {}));
+                    .handler((_, _) -> {}));
     Gauge unreachable = meters.get("bowline.consumer.store.unreachable").gauge();
     process(1);
     requireOfInboxDocuments(new Document("_id", "never"));

@@ -115,7 +115,7 @@ final class MongoConflictsIT {
   @Test
   void theTransactionOfAKilledProcessOnlyPostponesAMessage() {
     transactionsLive(12);
-    Handler handler = inbox.handler((same, session) -> count(session));
+    Handler handler = inbox.handler((_, session) -> count(session));
     try (ClientSession abandoned = client.startSession()) {
       abandoned.startTransaction();
       count(abandoned);
@@ -129,7 +129,7 @@ final class MongoConflictsIT {
     try {
       handler.handle(message);
       return true;
-    } catch (Postponed conflict) {
+    } catch (Postponed _) {
       return false;
     } catch (Exception failure) {
       throw new AssertionError("It has used up an attempt", failure);
@@ -143,7 +143,7 @@ final class MongoConflictsIT {
     Handler handler =
         inbox
             .timeout(Duration.ofSeconds(2))
-            .handler((same, session) -> {
+            .handler((_, session) -> {
               count(session);
               sums.updateOne(eq(name), Updates.inc("calls", 1));
             });

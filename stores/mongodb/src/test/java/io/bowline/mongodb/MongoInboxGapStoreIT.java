@@ -43,7 +43,7 @@ final class MongoInboxGapStoreIT {
 
   private Handler inboxIn(String database) {
     return MongoInbox.in(TestDatabase.client(), database, "billing")
-        .handler((order, session) -> handled.add(order.text()));
+        .handler((order, _) -> handled.add(order.text()));
   }
 
   private static InboxGapStore gapStoreOf(Handler inbox) {

@@ -99,7 +99,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
 
   @Test
   void aHandlerThatAbortsOrCatchesAnErrorOfTheServerFails() {
-    Handler aborting = inbox.handler((message, session) -> session.abortTransaction());
+    Handler aborting = inbox.handler((_, session) -> session.abortTransaction());
     assertThrows(IllegalStateException.class, () -> aborting.handle(messageWithId("1")));
     Document twice = new Document("_id", 1);
     AtomicInteger calls = new AtomicInteger();
@@ -122,7 +122,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     effects.insertOne(new Document("_id", "sum").append("count", 0));
     Handler counting =
         inbox.handler(
-            (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+            (_, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
     try (ClientSession other = TestDatabase.client().startSession()) {
       other.startTransaction();
       effects.updateOne(other, eq("sum"), Updates.inc("count", 10));
@@ -136,7 +136,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   /** Like a handler that looks a price up, while the shop keeps changing the product. */
   private Handler countingAfterAnotherWrite(Runnable inSecondCall, AtomicInteger calls) {
     effects.insertOne(new Document("_id", "sum").append("count", 0));
-    return inbox.handler((message, session) -> {
+    return inbox.handler((_, session) -> {
       effects.updateOne(eq("sum"), Updates.inc("views", 1));
       if (calls.incrementAndGet() == 2) {
         inSecondCall.run();
@@ -165,7 +165,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     Handler other =
         inbox("billing")
             .handler(
-                (copy, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+                (_, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
     Runnable overtake =
         () -> {
           assertDoesNotThrow(() -> other.handle(messageWithId("1")));
@@ -215,7 +215,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
             })
             .handler(this::apply);
     inbox
-        .handler((same, session) -> assertThrows(Postponed.class, () -> successor.handle(same)))
+        .handler((same, _) -> assertThrows(Postponed.class, () -> successor.handle(same)))
         .handle(messageWithId("1"));
     assertEquals(1, transactions.get());
   }
@@ -284,7 +284,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     effects.insertOne(new Document("_id", "sum").append("count", 0));
     Handler counting =
         inbox.handler(
-            (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
+            (_, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
     List<Callable<Boolean>> copies = new ArrayList<>();
     for (int i = 0; i < 90; i++) {
       Received copy = messageWithId("m" + i / 3);
@@ -353,7 +353,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
       Handler handler =
           MongoInbox.in(client, "shop", "billing")
               .timeout(Duration.ofSeconds(5))
-              .handler((message, session) -> calls.incrementAndGet());
+              .handler((_, _) -> calls.incrementAndGet());
       MongoOutbox outbox = MongoOutbox.in(client, "shop", "shop");
       MongoGapStore gaps = MongoGapStore.in(client, "shop");
       GapStore.GroupLane lane = new GapStore.GroupLane(topic, "billing", 0);
@@ -374,7 +374,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   void underAnotherSpellingOfItsTopicAMessageIsAppliedOnceAlsoAfterEarlierVersions()
       throws Exception {
     List<String> handled = new ArrayList<>();
-    Handler handler = inbox.handler((order, session) -> handled.add(order.text()));
+    Handler handler = inbox.handler((order, _) -> handled.add(order.text()));
     String dotted = topic + ".eu";
     BiFunction<String, String, Received> earlier =
         (id, nativeId) -> ReceivedMessageFactory.withRespelledTopic(dotted, id, nativeId, true);

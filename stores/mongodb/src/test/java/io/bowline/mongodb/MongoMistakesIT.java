@@ -114,7 +114,7 @@ final class MongoMistakesIT {
       Message order = Message.to("orders").key("anna").text("1");
       bowline.admin().ensure(TopicSpec.of("notices"));
       MessageWork billing =
-          (message, session) -> {
+          (_, _) -> {
             append(Message.to("invoices"));
             producer.send(Message.to("notices")).join();
             if (calls.incrementAndGet() == 1) {
@@ -138,7 +138,7 @@ final class MongoMistakesIT {
     AtomicInteger calls = new AtomicInteger();
     MongoInbox inbox = MongoInbox.in(TestDatabase.client(), name, "billing");
     Handler hiding =
-        message -> inbox.handler((same, session) -> calls.incrementAndGet()).handle(message);
+        message -> inbox.handler((_, _) -> calls.incrementAndGet()).handle(message);
     try (Bowline bowline = Bowline.connect("memory://" + name)) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing", "mailing"));
       bowline.consumer("orders", "billing").start(hiding);

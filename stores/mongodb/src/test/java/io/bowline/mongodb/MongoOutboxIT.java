@@ -86,7 +86,7 @@ final class MongoOutboxIT {
     assertThrows(
         IllegalStateException.class,
         () ->
-            outbox.inTransaction(session -> {
+            outbox.inTransaction(_ -> {
               producer.send(message("anna", "aborted")).join();
               throw new IllegalStateException("planned");
             }));
@@ -98,7 +98,7 @@ final class MongoOutboxIT {
               assertThrows(MongoException.class, () -> orders.insertMany(session, twice));
               return producer.send(message("anna", "after a caught failure")).join();
             }));
-    outbox.inTransaction(session -> producer.send(message("anna", "committed")).join());
+    outbox.inTransaction(_ -> producer.send(message("anna", "committed")).join());
     assertEquals(1, broker.stored("orders").size());
   }
 
@@ -224,7 +224,7 @@ final class MongoOutboxIT {
     try (LocalMongo alone = LocalMongo.startStandalone();
         MongoClient client = MongoClients.create(alone.address())) {
       assertRefused("--replSet", () -> MongoSchema.create(client, "shop"));
-      Handler inbox = MongoInbox.in(client, "shop", "billing").handler((message, session) -> {});
+      Handler inbox = MongoInbox.in(client, "shop", "billing").handler((_, _) -> {});
       assertRefused(
           "--replSet",
           () -> inbox.handle(ReceivedMessageFactory.withStamp("orders", "a", "1")),
@@ -248,7 +248,7 @@ final class MongoOutboxIT {
   /** Adds to each answer what mongos says of itself, and of a sharded collection. */
   private static <T> T asRouter(Class<T> type, T real) {
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           Object result;
           try {
             result = method.invoke(real, arguments);

@@ -133,7 +133,7 @@ final class ReleasedCollectionsIT {
     List<String> handled = new ArrayList<>();
     Handler handler =
         MongoInbox.in(TestDatabase.client(), database, GROUP)
-            .handler((message, session) -> handled.add(message.id()));
+            .handler((message, _) -> handled.add(message.id()));
     for (Received message : ReleasedCollectionsWriter.processed()) {
       handler.handle(message);
     }

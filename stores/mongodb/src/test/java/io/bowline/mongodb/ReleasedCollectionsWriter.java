@@ -146,7 +146,7 @@ final class ReleasedCollectionsWriter {
     MongoInbox inbox =
         MongoInbox.in(TestDatabase.client(), TestDatabase.NAME, GROUP)
             .remembers(YEAR.multipliedBy(9));
-    inbox.batchHandler((messages, session) -> {}).handle(processed());
+    inbox.batchHandler((_, _) -> {}).handle(processed());
     MongoGapStore gaps = MongoGapStore.in(TestDatabase.client(), TestDatabase.NAME);
     assertTrue(gaps.save(gaps.claim(LANE), CHAINS));
     assertTrue(gaps.placements().orElseThrow().compareAndSet(null, MOVING));
@@ -206,7 +206,7 @@ final class ReleasedCollectionsWriter {
 
   private static void postponeExpiry(BsonDocument document) {
     long nextYear = System.currentTimeMillis() + YEAR.toMillis();
-    document.replaceAll((field, value) ->
+    document.replaceAll((_, value) ->
         value instanceof BsonDateTime time && time.getValue() > nextYear
             ? new BsonDateTime(time.getValue() + YEAR.multipliedBy(100).toMillis())
             : value);

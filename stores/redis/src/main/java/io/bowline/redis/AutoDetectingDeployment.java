@@ -56,7 +56,7 @@ final class AutoDetectingDeployment implements RedisDeployment {
 
   private static ClientOptions.Builder disableCommandReplay(ClientOptions.Builder options) {
     try {
-      return options.replayFilter(command -> true);
+      return options.replayFilter(_ -> true);
     } catch (NoSuchMethodError old) {
       throw new IllegalStateException(
           "The lettuce-core on the class path is older than 6.6 and sends commands again after a"
@@ -86,7 +86,7 @@ final class AutoDetectingDeployment implements RedisDeployment {
     try {
       return SharedRedisConnection.awaitAnswer(connection.async().clusterNodes())
           .contains("myself");
-    } catch (RuntimeException | TimeoutException unsupported) {
+    } catch (RuntimeException | TimeoutException _) {
       return false;
     }
   }
@@ -96,7 +96,7 @@ final class AutoDetectingDeployment implements RedisDeployment {
       throws TimeoutException {
     try {
       return detectedDeployment.runScript(script, keys, values);
-    } catch (ClusterFound nothingSent) {
+    } catch (ClusterFound _) {
       return switchToCluster().runScript(script, keys, values);
     }
   }

@@ -92,7 +92,7 @@ final class RedisAddressParser {
     RedisURI uri;
     try {
       uri = RedisURI.create(address);
-    } catch (IllegalArgumentException | IllegalStateException notOne) {
+    } catch (IllegalArgumentException | IllegalStateException _) {
       throw malformedAddressError();
     }
     // Lettuce takes for the host what it cannot parse, and names the host in errors and logs.

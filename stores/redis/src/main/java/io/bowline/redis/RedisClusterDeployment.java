@@ -143,13 +143,13 @@ final class RedisClusterDeployment implements RedisDeployment {
     var _ =
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync)
-            .thenCompose(refreshed -> client.connectAsync(RedisAccess.CODEC))
+            .thenCompose(_ -> client.connectAsync(RedisAccess.CODEC))
             .thenAccept(next -> {
               connectionHolder.replace(
                   failedConnection, new SharedRedisConnection<>(next, next.async()));
               probePrimariesInBackground(next);
             })
-            .whenComplete((renewed, failure) -> endReconnect(failure));
+            .whenComplete((_, failure) -> endReconnect(failure));
   }
 
   private synchronized boolean tryBeginReconnect() {

@@ -87,7 +87,7 @@ final class SentinelFailoverWatcher {
       var _ =
           answer
               .orTimeout(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
-              .whenComplete((ignored, failure) -> onCheckCompleted(failure));
+              .whenComplete((_, failure) -> onCheckCompleted(failure));
     }
 
     private RedisFuture<Void> subscribe(
@@ -140,7 +140,7 @@ final class SentinelFailoverWatcher {
         return CompletableFuture.completedFuture(null);
       }
       CompletableFuture<?> closing =
-          last.thenCompose(StatefulConnection::closeAsync).handle((done, failure) -> null);
+          last.thenCompose(StatefulConnection::closeAsync).handle((_, _) -> null);
       return last.isDone() ? closing : CompletableFuture.completedFuture(null);
     }
 

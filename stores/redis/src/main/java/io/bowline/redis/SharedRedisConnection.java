@@ -51,7 +51,7 @@ final class SharedRedisConnection<C extends StatefulConnection<String, byte[]>>
       answer =
           awaitAnswer(
               scriptCommands.evalsha(script.digest(), ScriptOutputType.MULTI, keys, values));
-    } catch (RedisNoScriptException notSeenYet) {
+    } catch (RedisNoScriptException _) {
       answer =
           awaitAnswer(scriptCommands.eval(script.text(), ScriptOutputType.MULTI, keys, values));
     }

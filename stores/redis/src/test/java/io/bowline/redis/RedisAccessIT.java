@@ -156,7 +156,7 @@ final class RedisAccessIT {
           silent.accept().close();
           attempts++;
         }
-      } catch (SocketTimeoutException noMore) {
+      } catch (SocketTimeoutException _) {
         assertEquals(1, attempts);
       }
     }

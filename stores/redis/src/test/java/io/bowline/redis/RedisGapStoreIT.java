@@ -49,7 +49,7 @@ final class RedisGapStoreIT extends GapStoreConformance {
     try {
       RedisGapStore.in(access).read("nothing", "billing");
       return true;
-    } catch (RedisStoreException notConnected) {
+    } catch (RedisStoreException _) {
       return false;
     }
   }

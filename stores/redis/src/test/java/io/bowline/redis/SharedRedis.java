@@ -22,7 +22,7 @@ final class SharedRedis {
   private static boolean answers(RedisAccess redis) {
     try {
       return !RedisDedupeStore.in(redis).isDone(new DedupeKey("unused", "unused", "unused"));
-    } catch (RedisStoreException notConnectedYet) {
+    } catch (RedisStoreException _) {
       return false;
     }
   }

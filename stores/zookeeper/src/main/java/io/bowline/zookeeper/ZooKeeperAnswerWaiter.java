@@ -59,10 +59,10 @@ final class ZooKeeperAnswerWaiter implements BackgroundCallback {
     try {
       request.send(this);
       return answerFuture.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException late) {
+    } catch (TimeoutException _) {
       return failUnlessAnswered(
           "no answer within " + timeout.toMillis() + " ms, so it may have succeeded");
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return failUnlessAnswered("interrupted while waiting for the answer");
     } catch (ExecutionException e) {

@@ -112,7 +112,7 @@ final class ZooKeeperLockFailuresIT {
         new ZooKeeper(
             Zoo.connectString(SERVER.address()),
             60_000,
-            event -> connected.countDown(),
+            _ -> connected.countDown(),
             session.getSessionId(),
             session.getSessionPasswd());
     assertTrue(connected.await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
@@ -140,7 +140,7 @@ final class ZooKeeperLockFailuresIT {
     try {
       assertTrue(leases.renew(held, length));
       return true;
-    } catch (ZooKeeperStoreException notYet) {
+    } catch (ZooKeeperStoreException _) {
       return false;
     }
   }
@@ -152,7 +152,7 @@ final class ZooKeeperLockFailuresIT {
         () -> {
           try {
             return answers.add(asking.call());
-          } catch (ZooKeeperStoreException notYet) {
+          } catch (ZooKeeperStoreException _) {
             return false;
           }
         });
@@ -164,7 +164,7 @@ final class ZooKeeperLockFailuresIT {
     ZooKeeperLockLeases leases = ZooKeeperLockLeases.in(client, realm);
     var held = leases.take("u1", "one", LONG).orElseThrow();
     AtomicInteger over = new AtomicInteger();
-    Runnable endOfTelling = leases.tellWhatIsOver(lease -> over.incrementAndGet());
+    Runnable endOfTelling = leases.tellWhatIsOver(_ -> over.incrementAndGet());
     for (int i = 0; i < 3; i++) {
       cable.cutAll();
       Zoo.until("it is renewed", () -> renewed(leases, held, LONG));

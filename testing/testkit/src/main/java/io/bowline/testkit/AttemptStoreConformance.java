@@ -138,7 +138,7 @@ public abstract class AttemptStoreConformance {
 
   private List<Integer> beginManyAttempts(AttemptStore store) {
     return IntStream.range(0, ATTEMPTS_PER_THREAD)
-        .mapToObj(i -> beginAttemptAndGetCount(store, attemptKey("m")))
+        .mapToObj(_ -> beginAttemptAndGetCount(store, attemptKey("m")))
         .toList();
   }
 }

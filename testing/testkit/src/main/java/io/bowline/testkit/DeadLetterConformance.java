@@ -131,7 +131,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   private void deadLetterAll(TestTopics setup, int count) {
     ReliableConsumer consumer =
-        setup.startConsumer(message -> {
+        setup.startConsumer(_ -> {
           throw new Unprocessable("not today");
         });
     closeAfterDeadLetters(setup, consumer, count, () -> true);
@@ -167,7 +167,7 @@ public abstract class DeadLetterConformance extends Conformance {
    * that no more arrive shortly after.
    */
   private List<String> consumeExactly(TestTopics setup, int count) {
-    return consumeExactly(setup, count, message -> true);
+    return consumeExactly(setup, count, _ -> true);
   }
 
   private List<String> consumeExactly(
@@ -199,7 +199,7 @@ public abstract class DeadLetterConformance extends Conformance {
     admin.ensure(new TopicSpec(later.topic, LANES, List.of(later.group)));
     env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
     ReliableConsumer failing =
-        later.startConsumer(message -> {
+        later.startConsumer(_ -> {
           throw new Unprocessable("not today");
         });
     closeAfterDeadLetters(first, failing, KEYS, () -> true);
@@ -361,7 +361,7 @@ public abstract class DeadLetterConformance extends Conformance {
       int i = Integer.parseInt(text);
       if (i != EARLY_END_LETTER_NUMBER) {
         String key = letters.get(i).key().orElseThrow();
-        ofKeys.computeIfAbsent(key, first -> new ArrayList<>()).add(i);
+        ofKeys.computeIfAbsent(key, _ -> new ArrayList<>()).add(i);
       }
     }
     ofKeys.forEach((key, all) -> assertEquals(all.stream().sorted().toList(), all, key));
@@ -476,7 +476,7 @@ public abstract class DeadLetterConformance extends Conformance {
     List<Object> absent = readBrokerState(misspelled);
     Map<Integer, List<String>> letters = readLetterIdsByLane(setup);
 
-    replayWithoutQuietTimeout(setup).limit(3).read(patience, letter -> {});
+    replayWithoutQuietTimeout(setup).limit(3).read(patience, _ -> {});
     replayWithoutQuietTimeout(setup).all().dryRun().run(patience);
     replayWithoutQuietTimeout(setup).key("k1").dryRun().discard(patience);
     for (TestTopics one : List.of(setup, misspelled)) {
@@ -554,7 +554,7 @@ public abstract class DeadLetterConformance extends Conformance {
     try {
       DeadLetterSummary summary = replay.summary(Duration.ofSeconds(2));
       return summary.complete() && summary.letters() == 0;
-    } catch (TransportException refused) {
+    } catch (TransportException _) {
       return false;
     }
   }
@@ -631,7 +631,7 @@ public abstract class DeadLetterConformance extends Conformance {
     ConsumerBuilder consumer =
         new ConsumerBuilder(setup.broker, setup.topic, setup.group).deadLetters(nowhere);
     TransportException missing =
-        assertThrows(TransportException.class, () -> consumer.start(message -> {}));
+        assertThrows(TransportException.class, () -> consumer.start(_ -> {}));
     assertTrue(String.valueOf(missing.getMessage()).contains(nowhere), missing::toString);
   }
 }

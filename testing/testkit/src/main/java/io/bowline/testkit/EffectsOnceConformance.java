@@ -172,7 +172,7 @@ public abstract class EffectsOnceConformance<T> {
   final void anUnprocessableMessageIsReportedAsUnprocessable() throws Exception {
     Unprocessable thrown = new Unprocessable("a test");
     Handler failing =
-        billingGroupInboxHandler((message, transaction) -> {
+        billingGroupInboxHandler((_, _) -> {
           throw thrown;
         });
     assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(messageWithId("m"))));
@@ -287,7 +287,7 @@ public abstract class EffectsOnceConformance<T> {
     try {
       call.get();
       return true;
-    } catch (ExecutionException failed) {
+    } catch (ExecutionException _) {
       return false;
     }
   }
@@ -297,7 +297,7 @@ public abstract class EffectsOnceConformance<T> {
     try {
       call.get(1, TimeUnit.SECONDS);
       return true;
-    } catch (ExecutionException | TimeoutException notYet) {
+    } catch (ExecutionException | TimeoutException _) {
       return false;
     }
   }
@@ -347,7 +347,7 @@ public abstract class EffectsOnceConformance<T> {
   @Test
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() throws Exception {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    Handler handler = billingGroupInboxHandler((message, transaction) -> {});
+    Handler handler = billingGroupInboxHandler((_, _) -> {});
     handleNumberedMessages(handler, 0, 20);
     long young = measureReadsOfTenMessages(handler, 20);
 

@@ -111,10 +111,10 @@ public abstract class GapConformance extends FaultConformance {
   // The consumers are never referenced: they only need to run during the try blocks.
   @SuppressWarnings("try")
   private static void assertNoGapWhileMembersChange(MessageLossScenario scenario) {
-    try (ReliableConsumer first = scenario.startMember()) {
+    try (var _ = scenario.startMember()) {
       for (int round = 0; round < ROUNDS; round++) {
         scenario.send(20);
-        try (ReliableConsumer other = scenario.startMember()) {
+        try (var _ = scenario.startMember()) {
           scenario.send(20);
           scenario.awaitHandled();
         }

@@ -54,7 +54,7 @@ public abstract class GrowthConformance extends Conformance {
                 topic.topicName(),
                 targetLaneCount,
                 Duration.ZERO,
-                (growth, left) -> {
+                (growth, _) -> {
                   if (growth.state() == state && !ran.getAndSet(true)) {
                     action.run();
                   }
@@ -144,7 +144,7 @@ public abstract class GrowthConformance extends Conformance {
                     topic.topicName(),
                     4,
                     Duration.ofHours(1),
-                    (growth, left) -> {
+                    (growth, _) -> {
                       if (growth.state() == Growth.State.MOVING) {
                         Thread.currentThread().interrupt();
                       }

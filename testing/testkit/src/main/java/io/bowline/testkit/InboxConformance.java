@@ -171,7 +171,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     try {
       handler.handle(message);
       return true;
-    } catch (Exception failed) {
+    } catch (Exception _) {
       return false;
     }
   }
@@ -232,7 +232,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void theConnectionIsTheHandlersUntilItReturnsAndNoLonger() throws Exception {
     List<Connection> kept = new ArrayList<>();
-    billingGroupInboxHandler((message, connection) -> kept.add(connection))
+    billingGroupInboxHandler((_, connection) -> kept.add(connection))
         .handle(messageWithId("m1"));
     assertThrows(Exception.class, () -> applyEffect(messageWithId("m2"), kept.getFirst()));
     assertEquals(0, countCommittedEffects(messageWithId("m2")));

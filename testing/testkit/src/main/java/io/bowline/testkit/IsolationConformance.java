@@ -173,7 +173,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
                     || isDegradedByFailingKey(consumer.health()),
             consumer::health);
     broken.set(false);
-    traffic.awaitHandled("all keys", key -> true);
+    traffic.awaitHandled("all keys", _ -> true);
     awaitStatus(consumer, Status.UP);
   }
 
@@ -205,7 +205,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     env().addCleanup(gate::countDown);
     env().await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
     gate.countDown();
-    traffic.awaitHandled("the backlog", key -> true);
+    traffic.awaitHandled("the backlog", _ -> true);
   }
 
   @Test
@@ -243,7 +243,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
             consumerBuilder(traffic.topicAndGroups(), configThroughProxy()),
             traffic::recordHandled);
     traffic.sendAcrossKeysOfLane(0, 20);
-    traffic.awaitHandled("the messages before the outage", key -> true);
+    traffic.awaitHandled("the messages before the outage", _ -> true);
     awaitStatus(consumer, Status.UP);
     outage.strike();
     awaitStatus(consumer, Status.DEGRADED);
@@ -251,7 +251,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     for (int lane = 0; lane < TrackedTestTraffic.LANES; lane++) {
       traffic.sendAcrossKeysOfLane(lane, 20);
     }
-    traffic.awaitHandled("the messages after the outage", key -> true);
+    traffic.awaitHandled("the messages after the outage", _ -> true);
     awaitStatus(consumer, Status.UP);
   }
 }

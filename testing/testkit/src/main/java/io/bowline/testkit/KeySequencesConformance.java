@@ -73,7 +73,7 @@ public abstract class KeySequencesConformance {
     KeySequences store = open();
     assertEquals(
         numbersUpTo(5),
-        IntStream.range(0, 5).mapToObj(i -> nextNumber(store, sequenceKey("k"))).toList());
+        IntStream.range(0, 5).mapToObj(_ -> nextNumber(store, sequenceKey("k"))).toList());
   }
 
   @Test
@@ -167,7 +167,7 @@ public abstract class KeySequencesConformance {
     List<List<Long>> drawn =
         drawNumbersConcurrently(store ->
             IntStream.range(0, CALLS_PER_THREAD)
-                .mapToObj(i -> nextNumber(store, sequenceKey("k")))
+                .mapToObj(_ -> nextNumber(store, sequenceKey("k")))
                 .toList());
     for (List<Long> one : drawn) {
       assertEquals(one.stream().sorted().toList(), one, "each sees them rise");

@@ -64,7 +64,7 @@ abstract class LaneRoomConformance extends FaultConformance {
   /** A new transport for producers and consumers, closed with the environment. */
   final Connected connect(TransportConfig config) {
     TransportConfig reporting = config.events(new BrokerState());
-    return new Connected(env().connect(reporting), reporting, opened -> {});
+    return new Connected(env().connect(reporting), reporting, _ -> {});
   }
 
   final TrackedTestTraffic newTraffic() {
@@ -127,7 +127,7 @@ abstract class LaneRoomConformance extends FaultConformance {
           .await(
               "a first delivery",
               () ->
-                  !pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, lane -> 3, traffic)
+                  !pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, _ -> 3, traffic)
                       .isEmpty(),
               () -> "none");
       assertEquals(
@@ -143,7 +143,7 @@ abstract class LaneRoomConformance extends FaultConformance {
       traffic.awaitHandled(
           "the lane that has room again",
           TrackedTestTraffic.keyFilterForLanes(lane -> lane == 0),
-          () -> pollUntilEmpty(subscription, lane -> MAX_DELIVERIES_PER_POLL / 2, traffic));
+          () -> pollUntilEmpty(subscription, _ -> MAX_DELIVERIES_PER_POLL / 2, traffic));
     }
   }
 
@@ -160,7 +160,7 @@ abstract class LaneRoomConformance extends FaultConformance {
           .await(
               "10 deliveries of each lane",
               () -> {
-                for (Delivery delivery : pollAndAccept(subscription, 2, lane -> 2, traffic)) {
+                for (Delivery delivery : pollAndAccept(subscription, 2, _ -> 2, traffic)) {
                   counts[delivery.lane()]++;
                   traffic.sendAcrossKeysOfLane(delivery.lane(), 1);
                 }

@@ -94,7 +94,7 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   private Connected toConnected(Transport transport) {
-    return new Connected(transport, fixture().config(), opened -> {});
+    return new Connected(transport, fixture().config(), _ -> {});
   }
 
   private TrackedTestTraffic newTraffic() {
@@ -135,10 +135,10 @@ public abstract class LongRetryConformance extends Conformance {
     env()
         .await(
             "each message to be handled or stored",
-            () -> traffic.unhandledCountsByKey(any -> true).entrySet().stream().allMatch(isStored),
+            () -> traffic.unhandledCountsByKey(_ -> true).entrySet().stream().allMatch(isStored),
             () ->
                 "unhandled: "
-                    + traffic.unhandledCountsByKey(any -> true)
+                    + traffic.unhandledCountsByKey(_ -> true)
                     + "; "
                     + stored.summary());
   }
@@ -159,7 +159,7 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   private void awaitRetryStoreDrained(TrackedTestTraffic traffic) {
-    traffic.awaitHandled("the stored messages", any -> true);
+    traffic.awaitHandled("the stored messages", _ -> true);
     StoredKeys stored = storedKeysOf(traffic.topicAndGroups());
     env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
   }
@@ -186,7 +186,7 @@ public abstract class LongRetryConformance extends Conformance {
     awaitHandledOrStored(traffic);
     awaitNoBacklog(traffic.topicAndGroups());
     assertEquals(
-        Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledCountsByKey(any -> true));
+        Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledCountsByKey(_ -> true));
     broken.set(false);
     advanceClockPastBackoffs();
     awaitRetryStoreDrained(traffic);
@@ -200,12 +200,12 @@ public abstract class LongRetryConformance extends Conformance {
     ReliableConsumer first =
         startMember(memberBuilder(traffic.topicAndGroups()), traffic::recordHandled);
     traffic.sendKeyByKey(keyOfEachLane("before"), 1);
-    traffic.awaitHandled("a message of each lane", any -> true);
+    traffic.awaitHandled("a message of each lane", _ -> true);
 
     ReliableConsumer second =
         startMember(
             memberBuilder(traffic.topicAndGroups()),
-            message -> {
+            _ -> {
               throw new IOException("this member fails on purpose");
             });
     List<String> keys = new ArrayList<>();
@@ -346,7 +346,7 @@ public abstract class LongRetryConformance extends Conformance {
     TopicAndGroups direct = env().createTopic(1);
     startMember(
         memberBuilder(place.withGroup(place.groups().get(1))).deadLetters(direct.topic()),
-        message -> {
+        _ -> {
           throw new Unprocessable("it fails on purpose");
         });
     TopicAndGroups indirect = env().createTopic(1);
@@ -434,7 +434,7 @@ public abstract class LongRetryConformance extends Conformance {
         startMember(memberBuilder(broker, traffic.topicAndGroups()), traffic::recordHandled);
     for (int round = 0; round < 3 * TrackedTestTraffic.LANES; round++) {
       traffic.sendAcrossKeysOfLane(round % TrackedTestTraffic.LANES, 40);
-      traffic.awaitHandled("healthy messages", any -> true);
+      traffic.awaitHandled("healthy messages", _ -> true);
     }
     Counter assigned = meters.get("bowline.consumer.lanes").tag("change", "assigned").counter();
     consumer.close(fixture().patience());

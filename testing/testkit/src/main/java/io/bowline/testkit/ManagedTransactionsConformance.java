@@ -153,7 +153,7 @@ public abstract class ManagedTransactionsConformance {
         assertThrows(RuntimeException.class, this::fail);
         caught.set(true);
       });
-    } catch (Exception rolledBack) {
+    } catch (Exception _) {
       reported = true;
     }
 
@@ -168,7 +168,7 @@ public abstract class ManagedTransactionsConformance {
    */
   @Test
   final void theSameThreadWorksAfterABrokenConnection() throws SQLException {
-    runAndLoseConnection(connection -> {
+    runAndLoseConnection(_ -> {
       throw new SQLException("planned: the connection is broken", "08006");
     });
     assertDoesNotThrow(
@@ -176,7 +176,7 @@ public abstract class ManagedTransactionsConformance {
         "The thread's next transaction, after a connection broke before its rollback");
     assertInboxAndEffectRowCounts(1, "after a connection broke before its rollback");
 
-    runAndLoseConnection(connection -> {});
+    runAndLoseConnection(_ -> {});
     assertDoesNotThrow(
         () -> run(this::writeInboxAndEffectRows),
         "The thread's next transaction, after a connection broke before its commit");
@@ -196,7 +196,7 @@ public abstract class ManagedTransactionsConformance {
         connection.close();
         afterwards.in(connection);
       });
-    } catch (Exception expected) {
+    } catch (Exception _) {
       // Not required: a Jakarta transaction keeps its session when a connection is closed.
     }
     assertTrue(begun.get(), "The work was not called");

@@ -177,7 +177,7 @@ public abstract class OutageConformance extends FaultConformance {
 
   private Connected connect(TransportConfig config) {
     TransportConfig reporting = config.events(new BrokerState());
-    return new Connected(env().connect(reporting), reporting, opened -> {});
+    return new Connected(env().connect(reporting), reporting, _ -> {});
   }
 
   private ReliableProducer openProducer(ProducerBuilder builder) {

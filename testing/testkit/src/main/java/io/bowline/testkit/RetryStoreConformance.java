@@ -702,7 +702,7 @@ public abstract class RetryStoreConformance {
           () -> {
             for (String key : numberedNames("k", 5)) {
               List<Append> appends = List.of(newQueueAppend(key, DUE_LATER, "m"));
-              queues.append(lane, claim, appends).ifPresent(none -> accepted.add(key));
+              queues.append(lane, claim, appends).ifPresent(_ -> accepted.add(key));
             }
           },
           () -> known.set(next.claim(lane).keys()));
@@ -791,13 +791,13 @@ public abstract class RetryStoreConformance {
     AtomicLong tokens = new AtomicLong();
     Runnable runner =
         () ->
-            ids.forEach(any ->
+            ids.forEach(_ ->
                 handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
     runConcurrently(
         () -> ids.forEach(id -> appendToEachKey(0, id)),
         () -> ids.forEach(id -> appendToEachKey(1, id)),
         () ->
-            ids.forEach(any ->
+            ids.forEach(_ ->
                 storedKeys.waiting(2).forEach(key -> storedKeys.retry(key.key().orElseThrow()))),
         runner,
         runner);

@@ -208,7 +208,7 @@ abstract class SelectingConformance extends CopyingConformance {
         consumerBuilder(place)
             .tags(tagFilter)
             .deadLetters(dead)
-            .start(message -> {
+            .start(_ -> {
               throw new Unprocessable("not today");
             });
     env().addCleanup(failing::close);

@@ -124,7 +124,7 @@ public abstract class SendFaults extends FaultConformance {
     boolean several = order == Order.PIPELINED || transport.keepsStrictOrder();
     int keys = several ? FEW_KEYS : MANY_KEYS;
     ProducerBuilder builder =
-        new ProducerBuilder(new Connected(transport, config, opened -> {}), "send-faults")
+        new ProducerBuilder(new Connected(transport, config, _ -> {}), "send-faults")
             .order(order)
             .deadline(deadline)
             .maxBlock(fixture().patience());

@@ -228,6 +228,6 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   }
 
   private static SendException failureOf(CompletableFuture<Receipt> failedSend) {
-    return (SendException) failedSend.handle((receipt, failure) -> failure).join();
+    return (SendException) failedSend.handle((_, failure) -> failure).join();
   }
 }

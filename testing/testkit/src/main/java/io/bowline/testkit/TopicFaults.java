@@ -45,7 +45,7 @@ public abstract class TopicFaults extends Conformance {
   private TopicWithConsumer createTopicAndConsumer() {
     TopicAndGroups place = env().createTopic(LANES);
     TransportConfig config = fixture().config().confirmTimeout(shortTimeout());
-    Connected broker = new Connected(env().connect(config), config, opened -> {});
+    Connected broker = new Connected(env().connect(config), config, _ -> {});
     Queue<String> handled = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         new ConsumerBuilder(broker, place.topic(), place.group())
@@ -77,7 +77,7 @@ public abstract class TopicFaults extends Conformance {
       env()
           .await(
               sent + " to be confirmed",
-              () -> producer.send(message).handle((receipt, e) -> e == null).join(),
+              () -> producer.send(message).handle((_, e) -> e == null).join(),
               setup.consumer::health);
       confirmed.add(sent);
     }

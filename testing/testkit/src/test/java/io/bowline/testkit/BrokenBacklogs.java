@@ -179,7 +179,7 @@ final class BrokenBacklogs {
     Backlog wrong(Transport healthy, String topic, String group) {
       try {
         return ask(healthy, topic, group);
-      } catch (TransportException failure) {
+      } catch (TransportException _) {
         return Backlog.ofAll(topic, group, 0, Quality.EXACT);
       }
     }

@@ -41,7 +41,7 @@ final class BrokenConnections {
         public int lanes(String topic) {
           try {
             return healthy.lanes(topic);
-          } catch (TransportException missing) {
+          } catch (TransportException _) {
             healthy.admin().ensure(TopicSpec.of(topic));
             return healthy.lanes(topic);
           }
@@ -67,7 +67,7 @@ final class BrokenConnections {
                                 ? late.complete(receipt)
                                 : late.completeExceptionally(failure),
                         BrokenSends.later(20))
-                    .thenAccept(done -> {});
+                    .thenAccept(_ -> {});
             return late;
           });
     }
@@ -108,7 +108,7 @@ final class BrokenConnections {
       return new Forwarding(healthy) {
         @Override
         public BrokerAdmin admin() {
-          return (topic, mode) -> healthy.admin().provide(topic, Provisioning.Mode.MAKE);
+          return (topic, _) -> healthy.admin().provide(topic, Provisioning.Mode.MAKE);
         }
       };
     }
@@ -149,7 +149,7 @@ final class BrokenConnections {
                   .deadLetters()
                   .map(dead -> provide(TopicSpec.of(dead), Provisioning.Mode.MAKE))
                   .filter(dead -> dead.lanes() != TopicSpec.DEFAULT_LANES)
-                  .ifPresent(dead -> {
+                  .ifPresent(_ -> {
                     throw new TransportException(Verdict.REFUSED, "lanes");
                   });
               return provide(topic, Provisioning.Mode.MAKE);
@@ -210,7 +210,7 @@ final class BrokenConnections {
     private static void awaitInterrupt() {
       try {
         new CountDownLatch(1).await(LONG_SECONDS, TimeUnit.SECONDS);
-      } catch (InterruptedException interrupted) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
     }
@@ -301,7 +301,7 @@ final class BrokenConnections {
         @Override
         public void kill() {
           super.kill();
-          TOPICS.forEach(topic -> behind.lose(topic, message -> true));
+          TOPICS.forEach(topic -> behind.lose(topic, _ -> true));
         }
       };
     }

@@ -14,7 +14,7 @@ final class BrokenDeletions {
   static final class DeletesNothing extends BrokenKit {
     @Override
     Transport broken(Transport healthy) {
-      TopicDeleting nothing = topic -> {};
+      TopicDeleting nothing = _ -> {};
       return new Forwarding(healthy) {
         @Override
         public <C> Optional<C> capability(Class<C> type) {

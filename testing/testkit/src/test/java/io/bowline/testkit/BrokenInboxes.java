@@ -105,7 +105,7 @@ final class BrokenInboxes {
           (same, connection) -> {
             AtomicInteger statements = new AtomicInteger();
             InvocationHandler counting =
-                (proxy, method, arguments) -> {
+                (_, method, arguments) -> {
                   statements.incrementAndGet();
                   return method.invoke(connection, arguments);
                 };
@@ -175,7 +175,7 @@ final class BrokenInboxes {
     boolean remember(Connection connection, String key) {
       try {
         return super.remember(connection, key);
-      } catch (SQLException failure) {
+      } catch (SQLException _) {
         return false;
       }
     }

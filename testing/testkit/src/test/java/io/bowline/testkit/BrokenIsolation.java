@@ -125,7 +125,7 @@ final class BrokenIsolation {
       return new Reading(healthy) {
         @Override
         public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-          return laneByLane(healthy, max, lane -> max, timeout);
+          return laneByLane(healthy, max, _ -> max, timeout);
         }
 
         @Override
@@ -340,7 +340,7 @@ final class BrokenIsolation {
               transport
                   .send(message)
                   .thenAccept(answer::complete)
-                  .whenComplete((done, failure) -> {
+                  .whenComplete((_, failure) -> {
                     if (failure != null) {
                       answer.completeExceptionally(defect.apply(TransportException.of(failure)));
                     }
@@ -414,7 +414,7 @@ final class BrokenIsolation {
     Transport broken(Transport healthy) {
       return impatient(
           healthy,
-          (transport, message, answer) -> {
+          (transport, message, _) -> {
             var _ = transport.send(message);
           });
     }
@@ -426,7 +426,7 @@ final class BrokenIsolation {
     Transport broken(Transport healthy) {
       return impatient(
           healthy,
-          (transport, message, answer) ->
+          (_, _, answer) ->
               answer.completeExceptionally(new TransportException(Verdict.UNKNOWN, "no confirm")));
     }
   }

@@ -169,7 +169,7 @@ final class BrokenKeySequences {
       List<ReentrantLock> held = new ArrayList<>();
       try {
         for (SequenceKey key : keys) {
-          ReentrantLock row = rows.computeIfAbsent(key, fresh -> new ReentrantLock());
+          ReentrantLock row = rows.computeIfAbsent(key, _ -> new ReentrantLock());
           if (!row.tryLock(50, TimeUnit.MILLISECONDS)) {
             throw new IllegalStateException("deadlock");
           }

@@ -50,7 +50,7 @@ final class BrokenLockStores {
     @Override
     protected Opened open(String realm, Duration lease) {
       return SeverableLeases.process(
-          storesByRealm.computeIfAbsent(realm, absent -> storeFactory.get()), lease);
+          storesByRealm.computeIfAbsent(realm, _ -> storeFactory.get()), lease);
     }
 
     @Override
@@ -123,7 +123,7 @@ final class BrokenLockStores {
           new CorrectStore() {
             @Override
             public Optional<LockLease> take(String name, String owner, Duration length) {
-              return super.take(name, owner, length).map(lease -> new LockLease(name, owner, 7));
+              return super.take(name, owner, length).map(_ -> new LockLease(name, owner, 7));
             }
           });
     }

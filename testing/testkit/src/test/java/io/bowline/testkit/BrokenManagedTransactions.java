@@ -144,7 +144,7 @@ final class BrokenManagedTransactions {
     protected void run(Work work) {
       try {
         super.run(work);
-      } catch (Exception swallowed) {
+      } catch (Exception _) {
         // the defect
       }
     }
@@ -192,7 +192,7 @@ final class BrokenManagedTransactions {
     protected void run(Work work) {
       try {
         super.run(work);
-      } catch (Exception failure) {
+      } catch (Exception _) {
         throw new IllegalStateException("failed");
       }
     }

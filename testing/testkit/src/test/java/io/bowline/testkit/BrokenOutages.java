@@ -56,7 +56,7 @@ final class BrokenOutages {
       }
       return healthy
           .send(message)
-          .whenComplete((receipt, failure) -> {
+          .whenComplete((_, failure) -> {
             if (failure == null) {
               failing.remove(lane);
             } else {
@@ -81,7 +81,7 @@ final class BrokenOutages {
   static final class TakesAnOversizedMessageForAnOutage extends Kit {
     @Override
     CompletableFuture<Receipt> send(Transport healthy, Outgoing message) {
-      return healthy.send(message).exceptionallyCompose(failure -> failed(Verdict.NOT_STORED));
+      return healthy.send(message).exceptionallyCompose(_ -> failed(Verdict.NOT_STORED));
     }
   }
 }

@@ -522,7 +522,7 @@ final class BrokenOutboxes {
 
     @Override
     protected void schedule(String name, Message message, Instant due) {
-      super.schedule(name, message.withoutHeaders(all -> true), due);
+      super.schedule(name, message.withoutHeaders(_ -> true), due);
     }
   }
 

@@ -99,7 +99,7 @@ final class BrokenOutcomes {
           (transport, message) ->
               translated(
                   transport.send(message),
-                  failure -> new TransportException(Verdict.NOT_STORED, "the connection was cut"),
+                  _ -> new TransportException(Verdict.NOT_STORED, "the connection was cut"),
                   null));
     }
   }
@@ -107,7 +107,7 @@ final class BrokenOutcomes {
   private static CompletableFuture<Receipt> refusesWhatWasCut(Transport transport, Outgoing sent) {
     return translated(
         transport.send(sent),
-        failure -> new TransportException(Verdict.REFUSED, "the connection was cut"),
+        _ -> new TransportException(Verdict.REFUSED, "the connection was cut"),
         null);
   }
 
@@ -135,7 +135,7 @@ final class BrokenOutcomes {
   private static CompletableFuture<Receipt> refusesInAPause(Transport transport, Outgoing sent) {
     return translated(
         transport.send(sent).copy().orTimeout(20, TimeUnit.MILLISECONDS),
-        failure -> new TransportException(Verdict.REFUSED, "no answer in a moment"),
+        _ -> new TransportException(Verdict.REFUSED, "no answer in a moment"),
         null);
   }
 
@@ -170,11 +170,11 @@ final class BrokenOutcomes {
 
     private CompletableFuture<Receipt> resendsBehindTheNext(Transport healthy, Outgoing message) {
       Queue<Outgoing> earlier =
-          cut.computeIfAbsent(String.valueOf(message.key()), key -> new ConcurrentLinkedQueue<>());
+          cut.computeIfAbsent(String.valueOf(message.key()), _ -> new ConcurrentLinkedQueue<>());
       CompletableFuture<Receipt> answer =
           healthy
               .send(message)
-              .whenComplete((receipt, failure) -> {
+              .whenComplete((_, failure) -> {
                 if (failure != null) {
                   earlier.add(message);
                 }
@@ -182,7 +182,7 @@ final class BrokenOutcomes {
                   var _ = healthy.send(earlier.remove());
                 }
               });
-      return translated(answer.exceptionally(lost -> receipt(message)), same -> same, null);
+      return translated(answer.exceptionally(_ -> receipt(message)), same -> same, null);
     }
   }
 
@@ -210,7 +210,7 @@ final class BrokenOutcomes {
         return alone;
       }
       CompletableFuture<Receipt> answer = healthy.send(message);
-      return earlier == null ? answer : answer.whenComplete((receipt, failure) -> fail(earlier));
+      return earlier == null ? answer : answer.whenComplete((_, _) -> fail(earlier));
     }
 
     private static void fail(CompletableFuture<Receipt> sent) {
@@ -228,7 +228,7 @@ final class BrokenOutcomes {
           (transport, message) ->
               translated(
                   transport.send(message),
-                  failure -> new TransportException(Verdict.NOT_STORED, "timed out"),
+                  _ -> new TransportException(Verdict.NOT_STORED, "timed out"),
                   null));
     }
   }
@@ -303,10 +303,10 @@ final class BrokenOutcomes {
         public CompletableFuture<Receipt> send(Message message) {
           CompletableFuture<Receipt> answer = healthy.send(message);
           CompletableFuture<Receipt> late = new CompletableFuture<>();
-          var unusedToo = answer.thenAccept(late::complete);
+          var _ = answer.thenAccept(late::complete);
           var _ =
               answer.whenCompleteAsync(
-                  (receipt, failure) -> {
+                  (_, failure) -> {
                     if (failure != null) {
                       late.completeExceptionally(failure);
                     }

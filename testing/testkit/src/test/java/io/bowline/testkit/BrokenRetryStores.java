@@ -67,7 +67,7 @@ final class BrokenRetryStores {
           Proxy.newProxyInstance(
               type.getClassLoader(),
               new Class<?>[] {type},
-              (proxy, method, given) -> {
+              (_, method, given) -> {
                 UnaryOperator<Object> before =
                     arguments.getOrDefault(method.getName(), same -> same);
                 Object[] passed = given == null ? null : Arrays.stream(given).map(before).toArray();
@@ -103,7 +103,7 @@ final class BrokenRetryStores {
   @CaughtBy("anAppendUnderAnEarlierClaimChangesNothing")
   static final class IgnoresClaims extends Defective {
     IgnoresClaims() {
-      given("append", OptionalLong.class, claim -> OptionalLong.empty());
+      given("append", OptionalLong.class, _ -> OptionalLong.empty());
     }
   }
 
@@ -118,7 +118,7 @@ final class BrokenRetryStores {
   @CaughtBy("anAppendThatRacesAClaimIsIncludedOrRefused")
   static final class LetsAppendsPassAClaim extends Defective {
     LetsAppendsPassAClaim() {
-      given("append", OptionalLong.class, claim -> OptionalLong.empty());
+      given("append", OptionalLong.class, _ -> OptionalLong.empty());
       returned("claim", LaneKeys.class, was -> new LaneKeys(was.claim(), was.version(), Set.of()));
     }
   }
@@ -126,7 +126,7 @@ final class BrokenRetryStores {
   @CaughtBy("appendsToMissingQueuesAreReportedAndStoreNothing")
   static final class HidesMissingQueues extends Defective {
     HidesMissingQueues() {
-      returned("append", Object.class, was -> ((Optional<?>) was).map(missing -> Set.of()));
+      returned("append", Object.class, was -> ((Optional<?>) was).map(_ -> Set.of()));
     }
   }
 
@@ -138,7 +138,7 @@ final class BrokenRetryStores {
           "append",
           Append.class,
           was -> was.create() == null ? new Append(was.key(), List.of(), null) : was);
-      returned("append", Object.class, was -> ((Optional<?>) was).map(missing -> Set.of()));
+      returned("append", Object.class, was -> ((Optional<?>) was).map(_ -> Set.of()));
     }
   }
 
@@ -174,7 +174,7 @@ final class BrokenRetryStores {
   @CaughtBy("enteredReturnsTheNewKeysOfLanesWithANewerVersion")
   static final class NeverRaisesAVersion extends Defective {
     NeverRaisesAVersion() {
-      returned("entered", Object.class, was -> Map.of());
+      returned("entered", Object.class, _ -> Map.of());
     }
   }
 
@@ -234,28 +234,28 @@ final class BrokenRetryStores {
   @CaughtBy("anExpiredLeaseCountsUntilTheQueueIsLeasedAgain")
   static final class LeasesForEver extends Defective {
     LeasesForEver() {
-      given("lease", Duration.class, term -> Duration.ofDays(1));
+      given("lease", Duration.class, _ -> Duration.ofDays(1));
     }
   }
 
   @CaughtBy({"concurrentLeasesGetDifferentQueues", "aRetryThatRacesALeaseDoesNotEndIt"})
   static final class LeavesLeasedQueuesDue extends Defective {
     LeavesLeasedQueuesDue() {
-      given("lease", Duration.class, term -> Duration.ofSeconds(-1));
+      given("lease", Duration.class, _ -> Duration.ofSeconds(-1));
     }
   }
 
   @CaughtBy("aRenewalKeepsTheQueueForAnotherTerm")
   static final class NeverRenews extends Defective {
     NeverRenews() {
-      given("update", Duration.class, term -> Duration.ZERO);
+      given("update", Duration.class, _ -> Duration.ZERO);
     }
   }
 
   @CaughtBy("progressWithAStaleTokenChangesNothing")
   static final class IgnoresTokens extends Defective {
     IgnoresTokens() {
-      given("lease", Long.class, token -> 0L);
+      given("lease", Long.class, _ -> 0L);
       saved(was ->
           new Progress(was.id(), 0, was.done(), was.tried(), was.deadLettered(), was.release()));
     }
@@ -299,7 +299,7 @@ final class BrokenRetryStores {
   @CaughtBy({"keysAreListedInTheirOrderUpToALimit", "aLimitBelowOneIsRefused"})
   static final class ListsAllKeys extends Defective {
     ListsAllKeys() {
-      given("parked", Integer.class, most -> Integer.MAX_VALUE);
+      given("parked", Integer.class, _ -> Integer.MAX_VALUE);
     }
   }
 
@@ -309,22 +309,22 @@ final class BrokenRetryStores {
   })
   static final class AlwaysClaimsToRetry extends Defective {
     AlwaysClaimsToRetry() {
-      returned("retry", Boolean.class, retried -> true);
+      returned("retry", Boolean.class, _ -> true);
     }
   }
 
   @CaughtBy({"skipMarksTheFirstMessageAndItsDuplicates", "ofTwoOperatorsOnlyOneChangesAParkedKey"})
   static final class ChangesKeysThatAreNotParked extends Defective {
     ChangesKeysThatAreNotParked() {
-      returned("skip", Boolean.class, skipped -> true);
-      returned("edit", Boolean.class, edited -> true);
+      returned("skip", Boolean.class, _ -> true);
+      returned("edit", Boolean.class, _ -> true);
     }
   }
 
   @CaughtBy("editGivesTheFirstMessageAndItsDuplicatesAnotherBody")
   static final class LosesEditedBodies extends Defective {
     LosesEditedBodies() {
-      given("edit", byte[].class, body -> new byte[0]);
+      given("edit", byte[].class, _ -> new byte[0]);
     }
   }
 

@@ -261,7 +261,7 @@ final class BrokenSends {
           (transport, message) ->
               translated(
                   transport.send(message),
-                  failure -> new TransportException(Verdict.NOT_STORED, "timed out"),
+                  _ -> new TransportException(Verdict.NOT_STORED, "timed out"),
                   null));
     }
   }
@@ -286,7 +286,7 @@ final class BrokenSends {
             var _ =
                 transport
                     .send(message)
-                    .whenComplete((receipt, failure) -> {
+                    .whenComplete((receipt, _) -> {
                       if (receipt != null) {
                         answer.complete(receipt);
                       }

@@ -53,7 +53,7 @@ final class BrokenWorkerLeases {
 
     @Override
     protected WorkerLeases open(String name) {
-      return stores.computeIfAbsent(name, first -> make.get());
+      return stores.computeIfAbsent(name, _ -> make.get());
     }
 
     @Override

@@ -26,7 +26,7 @@ final class ConsumerOfSpecTest {
       bowline
           .consumer(ORDERS, "billing")
           .parkKey() // refused without dead letters
-          .start(message -> {
+          .start(_ -> {
             throw new Unprocessable("no such user");
           });
 

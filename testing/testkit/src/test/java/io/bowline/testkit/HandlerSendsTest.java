@@ -65,59 +65,59 @@ final class HandlerSendsTest {
   }
 
   private AsyncHandler ignoring(Supplier<?> send) {
-    return order -> CompletableFuture.completedFuture(send.get());
+    return _ -> CompletableFuture.completedFuture(send.get());
   }
 
   @Test
   void aFailureThatTheHandlerDidNotSeeFailsItsCall() {
-    assertEquals(1, deadLettersOf(order -> producer.send(TOO_LARGE)));
-    assertEquals(1, deadLettersOf(order -> producer.send(TOO_LARGE).whenComplete((r, e) -> {})));
-    assertEquals(1, deadLettersOf(order -> producer.sendAll(List.of(COPY, TOO_LARGE))));
+    assertEquals(1, deadLettersOf(_ -> producer.send(TOO_LARGE)));
+    assertEquals(1, deadLettersOf(_ -> producer.send(TOO_LARGE).whenComplete((_, _) -> {})));
+    assertEquals(1, deadLettersOf(_ -> producer.sendAll(List.of(COPY, TOO_LARGE))));
     assertEquals(
-        1, deadLettersOf(order -> producer.sendAll(List.of(TOO_LARGE)).exceptionally(e -> null)));
+        1, deadLettersOf(_ -> producer.sendAll(List.of(TOO_LARGE)).exceptionally(_ -> null)));
     assertEquals(
-        1, deadLettersOf(order -> producer.send(COPY).thenRun(() -> producer.send(TOO_LARGE))));
+        1, deadLettersOf(_ -> producer.send(COPY).thenRun(() -> producer.send(TOO_LARGE))));
     assertEquals(1, deadLettersOfAsync(ignoring(() -> producer.send(TOO_LARGE))));
-    assertEquals(1, deadLettersOfAsync(order -> producer.sendAll(List.of(TOO_LARGE))));
+    assertEquals(1, deadLettersOfAsync(_ -> producer.sendAll(List.of(TOO_LARGE))));
   }
 
   @Test
   void aFailureThatTheHandlerSawIsLeftToIt() {
     assertEquals(
         0,
-        deadLettersOf(order ->
+        deadLettersOf(_ ->
             assertThrows(
                 CompletionException.class, producer.send(TOO_LARGE).thenRun(() -> {})::join)));
-    assertEquals(0, deadLettersOf(order -> producer.send(TOO_LARGE).exceptionally(e -> null)));
-    assertEquals(0, deadLettersOf(order -> producer.sendAll(List.of(TOO_LARGE)).get()));
-    assertEquals(0, deadLettersOfAsync(order -> producer.send(TOO_LARGE).handle((r, e) -> 0)));
+    assertEquals(0, deadLettersOf(_ -> producer.send(TOO_LARGE).exceptionally(_ -> null)));
+    assertEquals(0, deadLettersOf(_ -> producer.sendAll(List.of(TOO_LARGE)).get()));
+    assertEquals(0, deadLettersOfAsync(_ -> producer.send(TOO_LARGE).handle((_, _) -> 0)));
   }
 
   @Test
   void aStageThatComposesASendIsAStageOfThatSend() {
     Supplier<CompletableFuture<?>> chain =
-        () -> producer.send(COPY).thenCompose(stored -> producer.send(TOO_LARGE));
+        () -> producer.send(COPY).thenCompose(_ -> producer.send(TOO_LARGE));
     assertEquals(1, deadLettersOfAsync(ignoring(chain)));
-    assertEquals(0, deadLettersOf(order -> chain.get().exceptionally(e -> null)));
+    assertEquals(0, deadLettersOf(_ -> chain.get().exceptionally(_ -> null)));
     assertEquals(
-        0, deadLettersOf(order -> assertThrows(CompletionException.class, chain.get()::join)));
-    assertEquals(0, deadLettersOfAsync(order -> chain.get().handle((r, e) -> 0)));
+        0, deadLettersOf(_ -> assertThrows(CompletionException.class, chain.get()::join)));
+    assertEquals(0, deadLettersOfAsync(_ -> chain.get().handle((_, _) -> 0)));
   }
 
   @Test
   void aRecoveryBeforeAComposedSendHasNotSeenItsFailure() {
     assertEquals(
         1,
-        deadLettersOf(order ->
+        deadLettersOf(_ ->
             producer
                 .send(COPY)
-                .exceptionally(e -> null)
-                .thenCompose(stored -> producer.send(TOO_LARGE))));
+                .exceptionally(_ -> null)
+                .thenCompose(_ -> producer.send(TOO_LARGE))));
   }
 
   @Test
   void aConfirmedSendIsStoredBeforeItsMessageIsAcknowledged() {
-    assertEquals(0, deadLettersOf(order -> producer.send(COPY)));
+    assertEquals(0, deadLettersOf(_ -> producer.send(COPY)));
     assertEquals(0, deadLettersOfAsync(ignoring(() -> producer.send(COPY))));
     assertEquals(2, broker.stored("copies").size());
   }
@@ -126,9 +126,9 @@ final class HandlerSendsTest {
   void aMessageIsStillOwedIfItsServiceStopsBeforeTheSendHasEnded() {
     producer.send(Message.to("orders").key("anna")).join();
     AtomicInteger attempts = new AtomicInteger();
-    broker.failMatching(one -> attempts.incrementAndGet() > 0);
+    broker.failMatching(_ -> attempts.incrementAndGet() > 0);
     ReliableConsumer consumer =
-        bowline.consumer(ORDERS, "forward").start(order -> producer.send(COPY));
+        bowline.consumer(ORDERS, "forward").start(_ -> producer.send(COPY));
     Patience.until("the send is repeated", () -> attempts.get() > 1);
     consumer.close(Duration.ofMillis(100));
     producer.close(Duration.ZERO);

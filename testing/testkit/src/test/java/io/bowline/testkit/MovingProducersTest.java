@@ -87,7 +87,7 @@ final class MovingProducersTest {
   }
 
   private void grow(int lanes) {
-    env.transport().admin().grow(topic.topicName(), lanes, Duration.ZERO, (growth, left) -> {});
+    env.transport().admin().grow(topic.topicName(), lanes, Duration.ZERO, (_, _) -> {});
   }
 
   @Test
@@ -122,7 +122,7 @@ final class MovingProducersTest {
     Patience.until("a fence has failed", () -> failures.get() > 0);
 
     assertEquals(0, topic.sendRoundAndGetSlowKeyLane(producer));
-    broker.failMatching(message -> false);
+    broker.failMatching(_ -> false);
     topic.sendUntilLaneCountIsUsed(producer, 4);
     topic.startMember();
     topic.awaitWaitingLanes(1);
@@ -317,7 +317,7 @@ final class MovingProducersTest {
         .sorted(Comparator.comparing(stored -> Integer.valueOf(new String(stored.body(), UTF_8))))
         .forEach(stored ->
             numbers
-                .computeIfAbsent(stored.key(), key -> new ArrayList<>())
+                .computeIfAbsent(stored.key(), _ -> new ArrayList<>())
                 .add(
                     StampCodec.read(Objects.requireNonNull(stored.headers().get(StampCodec.HEADER)))
                         .flatMap(Stamp::keyNumber)

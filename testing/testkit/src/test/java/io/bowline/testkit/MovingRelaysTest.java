@@ -145,7 +145,7 @@ final class MovingRelaysTest {
     outbox.append(topic.nextMessageOfEachKey());
     Patience.until("a lane is reported", () -> reasons.get().contains(topic.topicName()));
     String reported = reasons.get();
-    broker.failMatching(message -> false);
+    broker.failMatching(_ -> false);
     relay.retryNow();
     relayed(topic.nextMessageOfEachKey());
     return reported;

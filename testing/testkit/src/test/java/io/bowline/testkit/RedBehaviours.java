@@ -54,7 +54,7 @@ final class RedBehaviours implements TestExecutionListener {
         .map(MethodSource.class::cast)
         .ifPresent(source ->
             red.computeIfAbsent(
-                    source.getJavaClass().getSimpleName(), fresh -> new ConcurrentHashMap<>())
+                    source.getJavaClass().getSimpleName(), _ -> new ConcurrentHashMap<>())
                 .put(
                     source.getMethodName(),
                     result.getThrowable().map(Throwable::toString).orElse("nothing")));

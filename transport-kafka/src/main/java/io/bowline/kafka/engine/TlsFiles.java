@@ -132,7 +132,7 @@ public final class TlsFiles {
   private static byte[] readContent(String path) {
     try {
       return KeyStoreContents.read(Path.of(path));
-    } catch (IOException unreadable) {
+    } catch (IOException _) {
       return new byte[0];
     }
   }

@@ -39,7 +39,7 @@ final class GruelboxOrders implements ShopOrderService, AutoCloseable {
         TransactionOutbox.builder()
             .transactionManager(transactions)
             .persistor(Persistor.forDialect(Dialect.POSTGRESQL_9))
-            .instantiator(Instantiator.using(type -> sending))
+            .instantiator(Instantiator.using(_ -> sending))
             .submitter(Submitter.withExecutor(threads))
             .build();
   }

@@ -65,13 +65,13 @@ final class HandWrittenOutbox implements AutoCloseable {
     while (sent == BATCH_SIZE) {
       sent =
           Objects.requireNonNull(
-              transactions.execute(status -> onMariaDb ? sendBatchOfMariaDb() : sendBatch()));
+              transactions.execute(_ -> onMariaDb ? sendBatchOfMariaDb() : sendBatch()));
     }
   }
 
   private int sendBatch() {
     List<CompletableFuture<?>> sends =
-        jdbc.query(TAKE_BATCH_SQL, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
+        jdbc.query(TAKE_BATCH_SQL, (row, _) -> kafka.send(row.getString(1), row.getBytes(2)));
     sends.forEach(CompletableFuture::join);
     return sends.size();
   }
@@ -80,7 +80,7 @@ final class HandWrittenOutbox implements AutoCloseable {
     List<Object[]> ids = new ArrayList<>();
     jdbc.query(
             READ_BATCH_SQL,
-            (row, at) -> {
+            (row, _) -> {
               ids.add(new Object[] {row.getLong(1)});
               return kafka.send(row.getString(2), row.getBytes(3));
             })

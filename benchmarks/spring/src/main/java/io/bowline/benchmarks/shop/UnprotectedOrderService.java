@@ -34,7 +34,7 @@ class UnprotectedOrderService implements ShopOrderService {
   @Override
   @SuppressWarnings("FutureReturnValueIgnored") // a failed send fails the turn by its lost invoice
   public void place(PlacedOrder order) {
-    transactions.executeWithoutResult(status -> order.insert(jdbc));
+    transactions.executeWithoutResult(_ -> order.insert(jdbc));
     kafka.send(order);
   }
 

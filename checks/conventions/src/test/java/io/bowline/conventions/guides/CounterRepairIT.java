@@ -74,7 +74,7 @@ final class CounterRepairIT {
   }
 
   private static List<String> effects(JdbcTemplate sql) {
-    return sql.query("select body from effects order by body", (row, index) -> row.getString(1));
+    return sql.query("select body from effects order by body", (row, _) -> row.getString(1));
   }
 
   private static void requireAdvice(String guide, String words) throws IOException {

@@ -137,7 +137,7 @@ final class FailedOrdersIT {
       bowline.admin().ensure(topic);
       try (HikariDataSource pool = database.openPool(4);
           JdbcInbox inbox = JdbcInbox.in(pool, "failed-orders").open();
-          AutoCloseable sample =
+          AutoCloseable _ =
               spring
                   ? BillingListener.application(SpringSample.class, broker.address(), database)
                       .properties(TOPIC_ENTRY)

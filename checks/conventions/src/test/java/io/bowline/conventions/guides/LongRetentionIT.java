@@ -93,7 +93,7 @@ final class LongRetentionIT {
   }
 
   private Handler counting(JdbcInbox inbox) {
-    return inbox.handler((message, connection) -> calls.incrementAndGet());
+    return inbox.handler((_, _) -> calls.incrementAndGet());
   }
 
   private void age(String table, String column, int days) {
@@ -155,7 +155,7 @@ final class LongRetentionIT {
   @Test
   void aDedupeStoreInSqlKeepsItsRowsLikewise() {
     JdbcDedupeStore store = JdbcDedupeStore.in(pool);
-    handleTwo(consumer().dedupe(store), message -> calls.incrementAndGet());
+    handleTwo(consumer().dedupe(store), _ -> calls.incrementAndGet());
     age("bowline_dedupe", "until_at", 40);
     assertEquals(0, store.drop());
     age("bowline_dedupe", "until_at", 10);
@@ -170,7 +170,7 @@ final class LongRetentionIT {
         JdbcVersionGuard.in(pool, topic)
             .passUnnumbered()
             .open()
-            .handler((message, connection) -> calls.incrementAndGet());
+            .handler((_, _) -> calls.incrementAndGet());
     handleTwo(consumer(), guarded);
     StoreRetention retention =
         StoreRetention.followingTopicsOf(HandlerStores.of(guarded).retention()).orElseThrow();
@@ -183,7 +183,7 @@ final class LongRetentionIT {
     try (MongoClient client = MongoClients.create(Servers.mongoDb().address())) {
       MongoSchema.create(client, topic);
       MongoInbox inbox = MongoInbox.in(client, topic, topic);
-      handleTwo(consumer(), inbox.handler((message, session) -> calls.incrementAndGet()));
+      handleTwo(consumer(), inbox.handler((_, _) -> calls.incrementAndGet()));
       Document record =
           Objects.requireNonNull(
               client.getDatabase(topic).getCollection("bowline_inbox").find().first());

@@ -88,19 +88,19 @@ final class MessageIdentityIT {
     return switch (store) {
       case POSTGRESQL_INBOX -> {
         JdbcInbox inbox = openInbox(SampleDatabase.Kind.POSTGRESQL);
-        yield builder -> builder.start(inbox.handler((message, connection) -> handle(message)));
+        yield builder -> builder.start(inbox.handler((message, _) -> handle(message)));
       }
       case MARIADB_INBOX_FOR_BATCHES -> {
         JdbcInbox inbox = openInbox(SampleDatabase.Kind.MARIADB);
         yield builder ->
             builder.startBatches(
-                10, inbox.batchHandler((messages, connection) -> messages.forEach(this::handle)));
+                10, inbox.batchHandler((messages, _) -> messages.forEach(this::handle)));
       }
       case MONGODB_INBOX -> {
         MongoClient client = closeLater(MongoClients.create(Servers.mongoDb().address()));
         MongoSchema.create(client, topic);
         MongoInbox inbox = MongoInbox.in(client, topic, "billing");
-        yield builder -> builder.start(inbox.handler((message, session) -> handle(message)));
+        yield builder -> builder.start(inbox.handler((message, _) -> handle(message)));
       }
       case SQL_DEDUPE_STORE -> {
         JdbcDedupeStore dedupe = JdbcDedupeStore.in(openPool(SampleDatabase.Kind.POSTGRESQL));
@@ -133,7 +133,7 @@ final class MessageIdentityIT {
       channel.basicPublish("", queue, key, order.getBytes(UTF_8));
       channel.waitForConfirmsOrDie();
       if (isRedelivered) {
-        channel.basicConsume(queue, (tag, delivery) -> fetched.add(order), tag -> {});
+        channel.basicConsume(queue, (_, _) -> fetched.add(order), _ -> {});
         Patience.until("it is fetched", () -> fetched.remove(order));
       }
     }

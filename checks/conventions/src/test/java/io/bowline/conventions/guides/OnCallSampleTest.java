@@ -37,7 +37,7 @@ final class OnCallSampleTest {
   @BeforeEach
   void startService() throws IOException {
     bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
-    consumer = bowline.consumer("orders", "billing").start(message -> {});
+    consumer = bowline.consumer("orders", "billing").start(_ -> {});
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/health",

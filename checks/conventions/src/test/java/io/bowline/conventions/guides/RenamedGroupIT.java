@@ -63,7 +63,7 @@ final class RenamedGroupIT {
     return JdbcInbox.in(pool, group)
         .purgeByHand()
         .open()
-        .handler((order, connection) -> handled.add(order.text()));
+        .handler((order, _) -> handled.add(order.text()));
   }
 
   private void useInboxIn(MongoClient client) {
@@ -71,7 +71,7 @@ final class RenamedGroupIT {
     inboxOf =
         group ->
             MongoInbox.in(client, topic, group)
-                .handler((order, session) -> handled.add(order.text()));
+                .handler((order, _) -> handled.add(order.text()));
   }
 
   private void runFormerRelease(String address) {
@@ -138,7 +138,7 @@ final class RenamedGroupIT {
   void aGroupBesideTheOldOneStartsEvenIfItIsStartedFirst() {
     runFormerRelease(Servers.kafka().address());
     try (ReliableConsumer added = consumer(invoicing).start(inboxOf.apply(invoicing));
-        ReliableConsumer old = consumer(billing).start(inboxOf.apply(billing))) {
+        var _ = consumer(billing).start(inboxOf.apply(billing))) {
       awaitHandled(added, "first");
     }
   }
@@ -319,7 +319,7 @@ final class RenamedGroupIT {
           () -> consumer.health().toString().contains("it waits") || hasInvoicingARow());
       assertFalse(hasInvoicingARow());
     }
-    try (var service = startBesideBilling(topic)) {
+    try (var _ = startBesideBilling(topic)) {
       Patience.until("it has handled the order", this::hasInvoicingARow);
     }
   }
@@ -342,7 +342,7 @@ final class RenamedGroupIT {
     try (var service = startInSpring("bowline.listener.from=newest")) {
       assertHeld(service.getBean(ListenerRegistry.class).consumers("invoices").getFirst(), "<id>.from");
     }
-    try (var service = startInSpring("bowline.listeners.invoices.from=oldest")) {
+    try (var _ = startInSpring("bowline.listeners.invoices.from=oldest")) {
       Patience.until("it has handled the order", this::hasInvoicingARow);
     }
   }

@@ -121,7 +121,7 @@ final class SampleService implements AutoCloseable {
     bowline
         .consumer(ADDITIONS, "adding")
         .concurrency(2)
-        .start(inbox.handler((message, connection) -> locks.addInTransaction(connection)));
+        .start(inbox.handler((_, connection) -> locks.addInTransaction(connection)));
 
     JdbcVersionGuard guard = JdbcVersionGuard.in(dataSource, "counting").throughEpochs().open();
     bowline

@@ -72,7 +72,7 @@ final class Linkage {
       if (!field && owner.isInterface() != (tag == ConstPool.CONST_InterfaceMethodref)) {
         faults.add(ownerName + " has changed between class and interface");
       }
-    } catch (NotFoundException missing) {
+    } catch (NotFoundException _) {
       faults.add(reference);
     }
   }

@@ -257,7 +257,7 @@ public final class GuaranteeChecker {
       throws IOException {
     // No violation is reported if lines of the ledger file are damaged, since a missing line
     // could explain what looks wrong.
-    Consumer<GuaranteeViolation> proven = reader.damagedLines() == 0 ? onViolation : ignored -> {};
+    Consumer<GuaranteeViolation> proven = reader.damagedLines() == 0 ? onViolation : _ -> {};
     if (reader.damagedLines() > 0) {
       recordMissingEvidence(
           "Lines of the ledger are damaged: " + reader.damagedLines(), CheckedGuarantee.values());

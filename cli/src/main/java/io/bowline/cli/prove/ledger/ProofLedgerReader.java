@@ -26,7 +26,7 @@ public final class ProofLedgerReader {
   private Optional<ProofLedgerEntry> parseOrCountDamaged(String line) {
     try {
       return Optional.of(ProofLedgerEntry.parse(line));
-    } catch (IllegalArgumentException unreadable) {
+    } catch (IllegalArgumentException _) {
       damagedLines++;
       return Optional.empty();
     }

@@ -40,7 +40,7 @@ public final class ProofLedgerWriter implements AutoCloseable {
       file.write(
           (new ProofLedgerEntry(System.currentTimeMillis(), process, kind, values) + "\n")
               .getBytes(US_ASCII));
-    } catch (IOException full) {
+    } catch (IOException _) {
       haltWithStatus.accept(UNWRITABLE_EXIT_STATUS);
     }
   }

@@ -86,7 +86,7 @@ public final class ProofSender {
               var _ =
                   producer
                       .send(workload.message(number))
-                      .whenComplete((receipt, failure) ->
+                      .whenComplete((_, failure) ->
                           ledger.writeOrHalt(classifyOutcome(failure), number));
             }
           });
@@ -117,7 +117,7 @@ public final class ProofSender {
             }
             return mayCommit.getAndSet(true);
           });
-    } catch (PlannedFailure planned) {
+    } catch (PlannedFailure _) {
       outcome = Kind.ROLLED_BACK;
     } catch (Exception failure) {
       warnOfFailedSend(failure);

@@ -35,7 +35,7 @@ class DamagedLedgerTest {
                   new GuaranteeChecker(ledger, Instant.ofEpochMilli(START), false);
               try {
                 checker.readNewEntries();
-                checker.findViolationsAndCount(contradiction -> {});
+                checker.findViolationsAndCount(_ -> {});
                 assertTrue(checker.backlog() >= 0 && checker.backlog() <= checker.confirmedCount());
               } catch (IOException refused) {
                 assertTrue(

@@ -174,7 +174,7 @@ final class EventDataLossCheck extends ValueSerializerModifier {
         property.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
       }
       return Optional.of(names);
-    } catch (RuntimeException unreadable) {
+    } catch (RuntimeException _) {
       return Optional.empty(); // a sender need not be able to read its class
     }
   }

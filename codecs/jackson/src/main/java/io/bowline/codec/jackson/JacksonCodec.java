@@ -130,7 +130,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     } catch (InvalidDefinitionException undefined) {
       throw new IllegalArgumentException(
           "Jackson cannot read or write " + type.toCanonical() + " as it is defined", undefined);
-    } catch (JacksonException refused) {
+    } catch (JacksonException _) {
       // A valid type may refuse null, so this failure is expected.
     }
   }
@@ -185,7 +185,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private static Optional<Object> parse(byte[] body) {
     try {
       return Optional.ofNullable(mapper().readValue(body, Object.class));
-    } catch (JacksonException dialect) {
+    } catch (JacksonException _) {
       return Optional.empty(); // the application's mapper may accept more than JSON
     }
   }

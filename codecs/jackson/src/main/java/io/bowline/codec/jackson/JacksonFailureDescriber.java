@@ -164,7 +164,7 @@ final class JacksonFailureDescriber {
       var deserializer = context.findRootValueDeserializer(context.constructType(owner));
       var names = deserializer.getKnownPropertyNames();
       return names != null && names.contains(pathStep.getPropertyName());
-    } catch (JacksonException undefined) {
+    } catch (JacksonException _) {
       return false;
     }
   }

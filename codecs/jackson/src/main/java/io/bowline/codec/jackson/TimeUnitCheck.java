@@ -77,7 +77,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     Object time;
     try {
       time = readTime.get();
-    } catch (DateTimeException | ArithmeticException tooLarge) {
+    } catch (DateTimeException | ArithmeticException _) {
       throw new WrongUnit(parser, "a time that is out of range");
     }
     Optional<String> problem = WrongTimeUnitDetector.findUnitError(text, time);

@@ -38,7 +38,7 @@ class JsonDeadLettersTest {
               bowline
                   .consumer("lines", "roaster")
                   .deadLetters("dead")
-                  .start(Handler.typed(lines, (line, message) -> handled.add(line)));
+                  .start(Handler.typed(lines, (line, _) -> handled.add(line)));
           ReliableConsumer mourner =
               bowline.consumer("dead", "mourner").start(message -> dead.add(message.text()));
           ReliableProducer producer = bowline.producer("shop").open()) {

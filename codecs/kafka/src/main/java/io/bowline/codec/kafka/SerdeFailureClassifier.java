@@ -137,7 +137,7 @@ final class SerdeFailureClassifier {
           return type.getMethod("getResponseStatusCode").invoke(cause) instanceof Integer status
               ? status
               : 0;
-        } catch (ReflectiveOperationException otherVersion) {
+        } catch (ReflectiveOperationException _) {
           return 0;
         }
       }

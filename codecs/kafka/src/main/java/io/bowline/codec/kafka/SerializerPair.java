@@ -144,8 +144,8 @@ final class SerializerPair<T> {
   @SuppressWarnings("try") // closes both, also if one fails
   void close() {
     if (closed.compareAndSet(false, true)) {
-      try (Serializer<T> writer = serializer;
-          Deserializer<T> reader = deserializer) {}
+      try (var _ = serializer;
+          var _ = deserializer) {}
     }
   }
 

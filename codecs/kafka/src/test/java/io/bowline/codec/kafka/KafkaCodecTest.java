@@ -176,7 +176,7 @@ final class KafkaCodecTest {
               order().withoutBody(),
               good.body(Arrays.copyOf(good.body(), good.body().length - 1)),
               format.withUnknownId(good));
-      consumer().start(Handler.typed(codec, (value, message) -> received.add(message)));
+      consumer().start(Handler.typed(codec, (_, message) -> received.add(message)));
       bad.forEach(message -> producer.send(message).join());
       producer.send(good).join();
 
@@ -202,7 +202,7 @@ final class KafkaCodecTest {
       producer.send(order().body(value, codec)).join();
 
       registry.answers(status);
-      consumer().start(Handler.typed(codec, (read, message) -> received.add(message)));
+      consumer().start(Handler.typed(codec, (_, message) -> received.add(message)));
       Patience.until(
           "it was tried more often than it has attempts",
           () -> registry.refused() > 8 || !deadLetters().isEmpty());
@@ -240,7 +240,7 @@ final class KafkaCodecTest {
   @CsvSource({"401,true", "503,true", "404,false"})
   void anOutageIsRecognisedFromTheClientOfApicurio3(int status, boolean outage) {
     KafkaCodec<byte[]> codec =
-        asking(schema -> {
+        asking(_ -> {
           throw new ApiExceptionBuilder().withResponseStatusCode(status).build();
         });
     Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
@@ -250,14 +250,14 @@ final class KafkaCodecTest {
   @Test
   void anIoExceptionOfAParserIsNoOutage() {
     KafkaCodec<byte[]> codec =
-        asking(schema -> new GZIPInputStream(new ByteArrayInputStream(new byte[9])).readAllBytes());
+        asking(_ -> new GZIPInputStream(new ByteArrayInputStream(new byte[9])).readAllBytes());
     assertThrows(SerializationException.class, () -> letter().body(codec));
   }
 
   @Test
   void aDeserializerCanPostponeByItself() {
     KafkaCodec<byte[]> codec =
-        asking(schema -> {
+        asking(_ -> {
           throw new Postponed("the registry answered 503");
         });
     assertThrows(Postponed.class, () -> letter().body(codec));
@@ -271,7 +271,7 @@ final class KafkaCodecTest {
   private KafkaCodec<byte[]> asking(Request request) {
     return KafkaCodec.of(
         null,
-        (topic, body) -> {
+        (_, _) -> {
           try {
             return request.to(URI.create(registry.url() + "/ids/globalIds/1"));
           } catch (Exception failure) {
@@ -282,7 +282,7 @@ final class KafkaCodecTest {
 
   @Test
   void theDeserializerOfADeadLetterGetsTheTopicOfItsOriginal() {
-    KafkaCodec<String> topics = KafkaCodec.of(null, (topic, body) -> topic);
+    KafkaCodec<String> topics = KafkaCodec.of(null, (topic, _) -> topic);
     assertEquals(TOPIC, letter().body(topics));
   }
 
@@ -291,7 +291,7 @@ final class KafkaCodecTest {
     KafkaCodec<String> codec =
         KafkaCodec.of(
             null,
-            (topic, body) -> {
+            (_, _) -> {
               throw new ArithmeticException();
             });
     assertThrows(ArithmeticException.class, () -> letter().body(codec));
@@ -302,8 +302,8 @@ final class KafkaCodecTest {
 
   @Test
   void aTombstoneIsUndecodableThoughTheDeserializerFailsOnIt() {
-    KafkaCodec<Integer> codec = KafkaCodec.of(null, (topic, body) -> body.length);
-    consumer().start(Handler.typed(codec, (value, message) -> received.add(message)));
+    KafkaCodec<Integer> codec = KafkaCodec.of(null, (_, body) -> body.length);
+    consumer().start(Handler.typed(codec, (_, message) -> received.add(message)));
 
     producer.send(order().withoutBody()).join();
 
@@ -318,9 +318,9 @@ final class KafkaCodecTest {
     CompletableFuture<String> answer = new CompletableFuture<>();
     AtomicInteger calls = new AtomicInteger();
     KafkaCodec<String> plain =
-        KafkaCodec.of(null, (topic, body) -> calls.incrementAndGet() == 1 ? answer.join() : "fast");
+        KafkaCodec.of(null, (_, _) -> calls.incrementAndGet() == 1 ? answer.join() : "fast");
     KafkaCodec<String> codec =
-        (concurrent ? plain.concurrent() : plain).when(any -> false, Failure.RETRIED);
+        (concurrent ? plain.concurrent() : plain).when(_ -> false, Failure.RETRIED);
     Thread slow = new Thread(() -> codec.decode(letter()));
     Thread other = new Thread(() -> codec.decode(letter()));
 

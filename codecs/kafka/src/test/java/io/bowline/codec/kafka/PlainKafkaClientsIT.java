@@ -60,7 +60,7 @@ final class PlainKafkaClientsIT {
       bowline.producer("shop").open().send(Message.to(topic).key("anna").body(value, codec)).join();
       bowline
           .consumer(topic, topic)
-          .start(Handler.typed(codec, (one, message) -> read.add(one.toString())));
+          .start(Handler.typed(codec, (one, _) -> read.add(one.toString())));
       Patience.until("Bowline has read both", () -> read.size() >= 2);
     }
 

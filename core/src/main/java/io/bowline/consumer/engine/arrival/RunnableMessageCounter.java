@@ -33,7 +33,7 @@ public final class RunnableMessageCounter {
 
   /** How many messages of a lane will be finished without a retry, if their handlers succeed. */
   public static int countInLane(AssignedLaneState lane) {
-    return countInLane(lane, inFlight -> false, Integer.MAX_VALUE);
+    return countInLane(lane, _ -> false, Integer.MAX_VALUE);
   }
 
   private static int countInLane(

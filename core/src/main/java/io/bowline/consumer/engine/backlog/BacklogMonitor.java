@@ -121,7 +121,7 @@ public final class BacklogMonitor {
       do {
         measureBacklog(closing);
       } while (!machine.await(closing, backlogQuery.period));
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } finally {
       onConsumerClosed();

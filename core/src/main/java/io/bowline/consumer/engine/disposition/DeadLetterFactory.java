@@ -66,7 +66,7 @@ final class DeadLetterFactory {
             .header(REASON, exceptionMessageOf(failure));
     Map<String, String> reasons = new LinkedHashMap<>(letter.headers());
     reasons.keySet().removeIf(name -> !name.startsWith(PREFIX) || !name.endsWith("-reason"));
-    reasons.replaceAll((name, text) -> Utf8Truncator.truncateToBytes(MAX_SHORT_REASON_BYTES, text));
+    reasons.replaceAll((_, text) -> Utf8Truncator.truncateToBytes(MAX_SHORT_REASON_BYTES, text));
     return letter
         .headers(reasons)
         .withoutHeaders(name -> name.startsWith(PREFIX) && name.endsWith("-stack"));
@@ -106,7 +106,7 @@ final class DeadLetterFactory {
   static String exceptionMessageOf(Throwable failure) {
     try {
       return Objects.toString(failure.getMessage(), "");
-    } catch (RuntimeException | Error unreadable) { // user code may override getMessage
+    } catch (RuntimeException | Error _) { // user code may override getMessage
       return "";
     }
   }

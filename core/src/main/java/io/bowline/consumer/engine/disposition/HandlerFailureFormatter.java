@@ -20,7 +20,7 @@ public final class HandlerFailureFormatter {
     try {
       String root = describeClassAndMessage(CauseChain.root(failure));
       return own.contains(root) ? own : own + ", caused by " + root;
-    } catch (RuntimeException | Error unreadable) { // user code may override getCause
+    } catch (RuntimeException | Error _) { // user code may override getCause
       return own;
     }
   }

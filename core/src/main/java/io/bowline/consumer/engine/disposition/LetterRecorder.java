@@ -74,7 +74,7 @@ public final class LetterRecorder implements LocalLetterRecords.Owner {
         group.equals(letter.headers().get(DeadLetterHeaders.GROUP))
             && topic.equals(letter.headers().get(DeadLetterHeaders.TOPIC));
     return LetterRecordReference.of(letter)
-        .filter(any -> isOwn)
+        .filter(_ -> isOwn)
         .<LetterLog>flatMap(reference -> handler.lettersIn(reference.database()));
   }
 }

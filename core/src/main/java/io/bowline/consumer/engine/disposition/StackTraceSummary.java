@@ -53,7 +53,7 @@ final class StackTraceSummary {
   private static @Nullable Throwable causeOf(Throwable failure) {
     try {
       return failure.getCause();
-    } catch (RuntimeException | Error unreadable) { // user code may override getCause
+    } catch (RuntimeException | Error _) { // user code may override getCause
       return null;
     }
   }
@@ -61,7 +61,7 @@ final class StackTraceSummary {
   private static StackTraceElement[] traceOf(Throwable failure) {
     try {
       return failure.getStackTrace();
-    } catch (RuntimeException | Error unreadable) { // user code may override getStackTrace
+    } catch (RuntimeException | Error _) { // user code may override getStackTrace
       return new StackTraceElement[0];
     }
   }

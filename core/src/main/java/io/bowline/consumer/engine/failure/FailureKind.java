@@ -98,7 +98,7 @@ public enum FailureKind {
     try {
       Object state = Class.forName("java.sql.SQLException").getMethod("getSQLState").invoke(cause);
       return states.matcher(String.valueOf(state)).matches();
-    } catch (ReflectiveOperationException overridden) {
+    } catch (ReflectiveOperationException _) {
       return false;
     }
   }

@@ -29,7 +29,7 @@ public final class SafeLogging {
   public static void run(Runnable logging) {
     try {
       logging.run();
-    } catch (RuntimeException | Error failed) {
+    } catch (RuntimeException | Error _) {
       // The failure cannot be logged, and the work continues.
     }
   }

@@ -87,7 +87,7 @@ final class ConfirmedSaveHistory {
 
   /** Forgets the saves of a lane, whose old chains are about to be removed. */
   void forgetSaves(int lane) {
-    lanes.computeIfPresent(lane, (same, before) -> new LaneHistory(before.claim));
+    lanes.computeIfPresent(lane, (_, before) -> new LaneHistory(before.claim));
   }
 
   /** Forgets lanes that have passed to other members, whose claims this one does not see. */

@@ -56,7 +56,7 @@ final class FilteredNumberBuffer {
       return false;
     }
     waitingCount++;
-    waiting.numbers.computeIfAbsent(chain, any -> new NumberRangeSet()).add(from, to);
+    waiting.numbers.computeIfAbsent(chain, _ -> new NumberRangeSet()).add(from, to);
     return true;
   }
 

@@ -231,7 +231,7 @@ public final class UnacknowledgedCommits {
               return true;
             }
           }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException _) {
           Thread.currentThread().interrupt();
         }
         return false;

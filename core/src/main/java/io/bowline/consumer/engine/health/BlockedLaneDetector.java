@@ -319,7 +319,7 @@ final class BlockedLaneDetector {
       String key = inFlight.delivery.orderKey();
       InFlightMessage front = inFlight;
       KeyMessageCount run =
-          runs.computeIfAbsent(key == null ? inFlight : key, any -> new KeyMessageCount(front));
+          runs.computeIfAbsent(key == null ? inFlight : key, _ -> new KeyMessageCount(front));
       run.messageCount++;
       run.finishedCount += inFlight.isDone() ? 1 : 0;
     }

@@ -72,7 +72,7 @@ public final class HandlerObservations {
     }
     return stage == null
         ? null
-        : stage.whenComplete((value, failure) -> stopObservations(call, watched, failure));
+        : stage.whenComplete((_, failure) -> stopObservations(call, watched, failure));
   }
 
   /**
@@ -117,7 +117,7 @@ public final class HandlerObservations {
     } finally {
       scope.close();
     }
-    return sent.whenComplete((receipt, failure) -> watched.stop(failure));
+    return sent.whenComplete((_, failure) -> watched.stop(failure));
   }
 
   private @Nullable Watched startObservation(

@@ -24,7 +24,7 @@ public record InterceptorChain(
   public Handler wrapHandler(Handler handler) {
     return interceptors.isEmpty()
         ? handler
-        : message -> runInterceptorsFrom(0, List.of(message), one -> handler.handle(message));
+        : message -> runInterceptorsFrom(0, List.of(message), _ -> handler.handle(message));
   }
 
   public BatchHandler wrapBatchHandler(BatchHandler handler) {
@@ -42,7 +42,7 @@ public record InterceptorChain(
       runInterceptorsFrom(
           0,
           List.of(message),
-          one -> begun.add(HandlerAdapter.requireStage(handler.handle(message), message)));
+          _ -> begun.add(HandlerAdapter.requireStage(handler.handle(message), message)));
       return begun.getFirst();
     } catch (Exception | Error failure) {
       if (begun.isEmpty()) {
@@ -51,7 +51,7 @@ public record InterceptorChain(
       // The work is running, and a retry must not overlap with it.
       return begun
           .getFirst()
-          .handle((value, own) -> failure)
+          .handle((_, _) -> failure)
           .thenCompose(CompletableFuture::failedStage);
     }
   }

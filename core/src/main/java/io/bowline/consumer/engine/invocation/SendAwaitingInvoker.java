@@ -65,12 +65,12 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
   private static CompletionStage<?> followedBySends(CompletionStage<?> stage, HandlerSends sends) {
     CompletableFuture<Void> call = new CompletableFuture<>();
     // Unlike handle, whenComplete does not count as seeing the failure of a send.
-    stage.whenComplete((value, failure) -> {
+    stage.whenComplete((_, failure) -> {
       var _ =
           sends
               .outcome()
               .whenComplete(
-                  (ended, unconfirmed) -> complete(call, failure == null ? unconfirmed : failure));
+                  (_, unconfirmed) -> complete(call, failure == null ? unconfirmed : failure));
     });
     return call;
   }

@@ -108,7 +108,7 @@ public final class SharedTransactionCall extends MessageObservationScope {
     Watched watched = observationsByMessage.get(message);
     Watched.Scope scope = watched == null ? () -> {} : watched.openScope();
     try {
-      chain.runInterceptorsFrom(0, List.of(message), one -> work.run());
+      chain.runInterceptorsFrom(0, List.of(message), _ -> work.run());
     } finally {
       scope.close();
     }

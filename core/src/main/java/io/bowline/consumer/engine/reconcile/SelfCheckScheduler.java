@@ -104,7 +104,7 @@ public final class SelfCheckScheduler {
   /** Starts the checks if the consumer can have them, and returns what ends them. */
   public static Runnable start(Connected broker, ConsumerSettings settings, ConsumerMeters meters) {
     Optional<SelfCheckSource> source =
-        sourceOf(settings).filter(any -> reasonForNone(settings).isEmpty());
+        sourceOf(settings).filter(_ -> reasonForNone(settings).isEmpty());
     if (source.isEmpty()) {
       return () -> {};
     }

@@ -51,7 +51,7 @@ final class RelocatedRetryKeyCache {
       if (topicLaneCount == 0
           || BinaryKeyCodec.mayBeBinary(key)
           || Lanes.of(key, topicLaneCount) != lane) {
-        keysByStoredLane.computeIfAbsent(lane, first -> new HashSet<>()).add(key);
+        keysByStoredLane.computeIfAbsent(lane, _ -> new HashSet<>()).add(key);
       }
     }
   }

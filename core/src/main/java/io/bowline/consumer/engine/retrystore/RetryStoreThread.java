@@ -93,7 +93,7 @@ final class RetryStoreThread {
         if (!shouldStop(work, 0)) {
           parts.machine().poll(wakeSignal, Duration.ofNanos(next - parts.clock().nanos()));
         }
-      } catch (InterruptedException ignored) {
+      } catch (InterruptedException _) {
         // Only close() ends this thread.
       } catch (RuntimeException | Error failure) {
         failures++;
@@ -112,7 +112,7 @@ final class RetryStoreThread {
           .await(
               stopRequested,
               OUTAGE_BACKOFF.delayAfter(consecutiveFailures, parts.machine().random()));
-    } catch (InterruptedException ignored) {
+    } catch (InterruptedException _) {
       // Only close() ends this thread.
     }
   }
@@ -137,7 +137,7 @@ final class RetryStoreThread {
       if (started) {
         parts.machine().await(threadEnded, timeout);
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } finally {
       stopRequested.countDown();

@@ -186,7 +186,7 @@ final class RetryStoreWriter {
     Map<LaneRetryKeyCache, List<WriteRequest>> due = new LinkedHashMap<>();
     for (WriteRequest request : requests) {
       if (isLaneClaimedAndLoaded(request) && nowNanos() >= request.nextWriteNanos) {
-        due.computeIfAbsent(request.keyCache, any -> new ArrayList<>()).add(request);
+        due.computeIfAbsent(request.keyCache, _ -> new ArrayList<>()).add(request);
       }
     }
     due.forEach(this::writeLane);
@@ -301,7 +301,7 @@ final class RetryStoreWriter {
           part.request.waitOfNewKey == null
               ? laneKeys.storedLaneOf(part.request.key())
               : laneKeys.lane.lane;
-      byLane.computeIfAbsent(lane, any -> new ArrayList<>()).add(part);
+      byLane.computeIfAbsent(lane, _ -> new ArrayList<>()).add(part);
     }
     boolean written = true;
     for (Map.Entry<Integer, List<KeyWrite>> ofLane : byLane.entrySet()) {

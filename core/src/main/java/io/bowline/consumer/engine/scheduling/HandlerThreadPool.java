@@ -127,7 +127,7 @@ public final class HandlerThreadPool {
       try {
         handlerPool.execute(task);
         taken = true;
-      } catch (OutOfMemoryError outOfMemory) {
+      } catch (OutOfMemoryError _) {
         taken = !sleepAndCheckRunning();
       }
     }
@@ -143,7 +143,7 @@ public final class HandlerThreadPool {
       for (CountDownLatch latch : completionLatches) {
         machine.await(latch, Duration.ofNanos(Math.max(0, end - clock.nanos())));
       }
-    } catch (InterruptedException interrupt) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -59,7 +59,7 @@ public record KeyQueueOperations(
   public void runStepAfterSend(
       KeyQueue queue, CompletableFuture<?> copyResult, Consumer<@Nullable Throwable> step) {
     var _ =
-        copyResult.whenComplete((receipt, failure) ->
+        copyResult.whenComplete((_, failure) ->
             threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }
 

@@ -64,7 +64,7 @@ public final class FinishedMessageQueue {
       if (last == null || last.finishedListLength < minCount) {
         machine.poll(wakeSignal, timeout);
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } finally {
       awaitedCount = 0;

@@ -74,7 +74,7 @@ public final class HandlerCompatibilityCheck {
 
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final AtomicBoolean hasWarnedOfSeparateTransaction = new AtomicBoolean();
-  private Consumer<RequiredStore> databaseListener = store -> {};
+  private Consumer<RequiredStore> databaseListener = _ -> {};
   private boolean closed;
   private volatile boolean hasCalledInbox;
   private volatile boolean hasBypassedInbox;
@@ -184,7 +184,7 @@ public final class HandlerCompatibilityCheck {
                   .formatted(window.replayedFor().isZero() ? "" : " and replayedFor"));
     }
     return describeLongerTopicRetention(retention)
-        .filter(any -> broker.retentions().isEnforced(settings.topic()));
+        .filter(_ -> broker.retentions().isEnforced(settings.topic()));
   }
 
   private Optional<String> describeLongerTopicRetention(Remembers retention) {
@@ -341,7 +341,7 @@ public final class HandlerCompatibilityCheck {
     }
     warnOfAuditedRetention(nested.retentionOfIds());
     findRefusalReason(nested)
-        .filter(why -> throttledLog.allows("hidden"))
+        .filter(_ -> throttledLog.allows("hidden"))
         .ifPresent(why ->
             log.warn(
                 "{} calls an inbox or version guard that does not suit it: {}",

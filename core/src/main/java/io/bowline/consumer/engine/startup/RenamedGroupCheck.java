@@ -144,7 +144,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
     Optional<BacklogCursor> withoutGroup = admin.browse(settings.topic());
     withoutGroup.ifPresent(BacklogCursor::close);
     BacklogCursor opened =
-        withoutGroup.flatMap(any -> admin.browse(settings.topic(), settings.group())).orElse(null);
+        withoutGroup.flatMap(_ -> admin.browse(settings.topic(), settings.group())).orElse(null);
     if (opened == null) {
       return false;
     }

@@ -124,7 +124,7 @@ public final class ConfirmedRowDeleter {
     try {
       Map<LaneLease, Map<Long, String>> all = new HashMap<>();
       for (LaneDeletion part : parts) {
-        all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messageIdsByRow);
+        all.computeIfAbsent(part.lease, _ -> new HashMap<>()).putAll(part.messageIdsByRow);
       }
       long begun = nanoClock.getAsLong();
       lost = laneNumberRecorder.recordNumbersAndDeleteRows(all);

@@ -74,10 +74,10 @@ public final class SentLaneNumberRecorder {
     try {
       Set<LaneLease> lost = store.finishMessages(rows);
       // The store may be back.
-      failure.flatMap(first -> tryRecordNumbers(taken)).ifPresent(this::onRecordingFailed);
+      failure.flatMap(_ -> tryRecordNumbers(taken)).ifPresent(this::onRecordingFailed);
       return lost;
     } catch (RuntimeException outage) {
-      failure.ifPresent(first -> taken.forEach(unrecordedNumbers::offer));
+      failure.ifPresent(_ -> taken.forEach(unrecordedNumbers::offer));
       throw outage;
     }
   }
@@ -85,7 +85,7 @@ public final class SentLaneNumberRecorder {
   private Optional<RuntimeException> tryRecordNumbers(List<ConfirmedLaneNumber> numbers) {
     Map<SentChain, Map<Long, String>> chains = new HashMap<>();
     for (ConfirmedLaneNumber one : numbers) {
-      chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
+      chains.computeIfAbsent(one.chain, _ -> new HashMap<>()).put(one.number, one.messageId);
     }
     try {
       store.recordNumbers(chains);

@@ -155,12 +155,12 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   @Override
   public void deliverReadResult(OutboxReadRequest request, OutboxReadRequest.ReadResult answer) {
     readPlanner.markAnswered();
-    postQueueUpdate(same -> readPlanner.acceptReadResult(request, answer, lease, relay.nowNanos()));
+    postQueueUpdate(_ -> readPlanner.acceptReadResult(request, answer, lease, relay.nowNanos()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
   void requestBacklogRead() {
-    postQueueUpdate(same -> readPlanner.markBehind());
+    postQueueUpdate(_ -> readPlanner.markBehind());
   }
 
   /** Retries failed messages now. */
@@ -352,7 +352,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
 
   @Override
   public void recordConfirm(long rowId, long nowNanos) {
-    postQueueUpdate(same -> {
+    postQueueUpdate(_ -> {
       readPlanner.recordConfirmTime(nowNanos);
       queue.recordConfirm(rowId);
       confirmCount.lazySet(confirmCount.get() + 1);
@@ -389,7 +389,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
       Map<Long, String> rows,
       boolean stillHoldsLease,
       @Nullable Throwable failure) {
-    pendingQueueUpdates.add(same -> {
+    pendingQueueUpdates.add(_ -> {
       queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
       readPlanner.markRequestOutdated();
       if (!stillHoldsLease) {

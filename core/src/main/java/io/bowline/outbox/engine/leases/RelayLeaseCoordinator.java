@@ -151,7 +151,7 @@ public final class RelayLeaseCoordinator {
       iterationEndedNanos = clock.nanos();
       try {
         asked = machine.poll(wakeUps, leaseDuration.dividedBy(RENEWALS_PER_LEASE)) != null;
-      } catch (InterruptedException ended) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
         return;
       }

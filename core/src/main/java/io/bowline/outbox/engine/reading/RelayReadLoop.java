@@ -72,7 +72,7 @@ public final class RelayReadLoop {
         long pause = Math.min(reader.nextReadNanos() - now, busy ? promptAt - now : Long.MAX_VALUE);
         var _ = machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));
       }
-    } catch (InterruptedException ended) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -114,7 +114,7 @@ public final class OutboxLaneQueue {
       }
       OutboxKeySendState keyState =
           rowsByKey.computeIfAbsent(
-              key, first -> new OutboxKeySendState(key, destinations.apply(row)));
+              key, _ -> new OutboxKeySendState(key, destinations.apply(row)));
       if (keyState.awaitingParking) {
         continue; // the key is about to be parked
       }
@@ -130,7 +130,7 @@ public final class OutboxLaneQueue {
 
   private void enqueueReadyKey(OutboxKeySendState keyState) {
     readyKeysByDestination
-        .computeIfAbsent(keyState.destination, first -> new ArrayDeque<>(2))
+        .computeIfAbsent(keyState.destination, _ -> new ArrayDeque<>(2))
         .add(keyState);
   }
 
@@ -303,7 +303,7 @@ public final class OutboxLaneQueue {
   public void retryWithReusedKeyNumber(long rowId, long nowNanos) {
     unconfirmedById.computeIfPresent(
         rowId,
-        (same, place) -> new QueuedRow(OutboxRowAccessors.asSentBefore(place.row), place.keyState));
+        (_, place) -> new QueuedRow(OutboxRowAccessors.asSentBefore(place.row), place.keyState));
     recordFailure(rowId, nowNanos);
   }
 
@@ -399,7 +399,7 @@ public final class OutboxLaneQueue {
       RelayDestination destination = keyState.destination;
       boolean whole = paused.computeIfAbsent(destination, one -> one.pauseIfStalled(nowNanos));
       if (whole) {
-        groups.computeIfAbsent(destination, first -> destination.toStall());
+        groups.computeIfAbsent(destination, _ -> destination.toStall());
       }
       flagKeyIfStalled(keyState, whole, nowNanos);
       if (keyState.stalled) {
@@ -541,7 +541,7 @@ public final class OutboxLaneQueue {
     rowsByKey.remove(keyState.key);
     readyKeysByDestination.computeIfPresent(
         keyState.destination,
-        (same, keys) -> keys.remove(keyState) && keys.isEmpty() ? null : keys);
+        (_, keys) -> keys.remove(keyState) && keys.isEmpty() ? null : keys);
     keysInBackoff.remove(keyState);
   }
 

@@ -98,7 +98,7 @@ public final class RelayDestinationRegistry {
     if (topic.recountingLanes.compareAndSet(false, true)) {
       var _ =
           CompletableFuture.runAsync(() -> fetchLaneCount(topic), blockingCallExecutor)
-              .whenComplete((done, failure) -> topic.recountingLanes.set(false));
+              .whenComplete((_, _) -> topic.recountingLanes.set(false));
     }
   }
 

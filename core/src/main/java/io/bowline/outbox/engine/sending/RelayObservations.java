@@ -36,7 +36,7 @@ final class RelayObservations {
   <T> T observeSend(Message message, Supplier<T> send) {
     ObservationTimers timers = telemetry.timers();
     if (timers != null) {
-      return runTimed(timers, message.topic(), send, sent -> 1);
+      return runTimed(timers, message.topic(), send, _ -> 1);
     }
     ObservationRegistry to = registry;
     Watched watched = to == null ? null : Watched.start(() -> newObservation(to, message));

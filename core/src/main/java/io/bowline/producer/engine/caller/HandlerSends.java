@@ -124,7 +124,7 @@ public final class HandlerSends {
     if (openCount > 0 && allEnded == null) {
       allEnded = new CompletableFuture<>();
     }
-    return allEnded == null ? takeOutcome() : allEnded.thenCompose(ended -> takeOutcome());
+    return allEnded == null ? takeOutcome() : allEnded.thenCompose(_ -> takeOutcome());
   }
 
   private synchronized CompletableFuture<Void> takeOutcome() {

@@ -347,7 +347,7 @@ public final class SendWindow {
         long slept = Math.min(left, ROOM_CHECK_INTERVAL_NANOS);
         left -= slept - roomOrClosed.awaitNanos(slept);
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } finally {
       counts.decrementAndGet(WAITING_THREADS_INDEX);

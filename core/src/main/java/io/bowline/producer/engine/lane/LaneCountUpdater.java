@@ -281,7 +281,7 @@ final class LaneCountUpdater {
           Threads.pause(machine, OUTCOME_CHECK_INTERVAL);
         }
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw moveFailure(topic, "the thread was interrupted");
     }

@@ -661,7 +661,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
   private boolean tryLockWithinOneSecond() {
     try {
       return lock.tryLock(1, TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return lock.tryLock();
     }

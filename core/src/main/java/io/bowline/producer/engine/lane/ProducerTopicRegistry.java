@@ -135,7 +135,7 @@ public final class ProducerTopicRegistry {
       ProducerTopicState topic =
           statesByTopic.computeIfAbsent(
               name,
-              first -> new ProducerTopicState(name, dispatcher, this::keySendSettings, keyMemory));
+              _ -> new ProducerTopicState(name, dispatcher, this::keySendSettings, keyMemory));
       topic.laneChangeLock.lock();
       try {
         if (statesByTopic.get(name) == topic) { // otherwise another lookup has failed meanwhile

@@ -77,7 +77,7 @@ public final class SendProgressReporter {
             .toArray(CompletableFuture<?>[]::new);
     try {
       threads.awaitResult(CompletableFuture.allOf(last), timeout);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {
       log.debug("Not all lanes are known to be marked as ended", late);

@@ -95,7 +95,7 @@ final class SentLogWriter {
     try {
       threads.awaitResult(
           CompletableFuture.runAsync(this::writeProgress, threads.lookupExecutor()), timeout);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {
       log.warn("The last entry of the log of what {} sent may be missing", instance.source(), late);

@@ -49,7 +49,7 @@ public final class SendThreads {
         machine.pool(
             1,
             task -> newCallbackThread(task, source),
-            (late, pool) -> newCallbackThread(late, source).start());
+            (late, _) -> newCallbackThread(late, source).start());
     lookupExecutor = newPool(LOOKUP_THREADS, "bowline-lookup-" + source);
     lookupExecutor.setKeepAliveTime(LOOKUP_IDLE_MILLIS, TimeUnit.MILLISECONDS);
     firstLookupExecutor = newPool(FIRST_LOOKUP_THREADS, "bowline-lookup-" + source);

@@ -86,7 +86,7 @@ class CallAdmissionGateTest {
   }
 
   private boolean asks(CallAdmissionGate gate, HandlerInvocation call, String name) {
-    return gate.tryAdmit(call, queue -> gone.add(name));
+    return gate.tryAdmit(call, _ -> gone.add(name));
   }
 
   private boolean asks(CallAdmissionGate gate, String name) {

@@ -42,8 +42,8 @@ final class BacklogAlarmTest {
           "orders",
           "billing",
           BacklogPolicy.above(2_000),
-          new BacklogNotifier(alert -> {}, Machine.REAL),
-          (owned, lanes) -> new Team(concurrency, 4, 4, Double.POSITIVE_INFINITY, ""),
+          new BacklogNotifier(_ -> {}, Machine.REAL),
+          (_, _) -> new Team(concurrency, 4, 4, Double.POSITIVE_INFINITY, ""),
           members -> new ScalingConstraints(Optional.of("orders"), false, members, 1, false));
 
   /**

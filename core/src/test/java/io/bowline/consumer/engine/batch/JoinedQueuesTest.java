@@ -50,8 +50,8 @@ class JoinedQueuesTest {
           null,
           null,
           () -> 0,
-          (wait, task) -> {});
-  private Predicate<InFlightMessage> diverted = message -> false;
+          (_, _) -> {});
+  private Predicate<InFlightMessage> diverted = _ -> false;
   private Duration backOff = Duration.ofHours(1);
   private final Diversion diversion =
       new Diversion() {
@@ -72,7 +72,7 @@ class JoinedQueuesTest {
           new DiversionChain(List.of(diversion)),
           gate,
           new RedeliveryTracker(),
-          n -> backOff);
+          _ -> backOff);
 
   @AfterEach
   void stop() {
@@ -187,7 +187,7 @@ class JoinedQueuesTest {
         };
     assertEquals("a", keys(next()));
 
-    diverted = message -> false;
+    diverted = _ -> false;
 
     assertEquals(List.of("cb"), calls());
   }

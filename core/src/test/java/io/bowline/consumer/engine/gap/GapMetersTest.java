@@ -49,7 +49,7 @@ class GapMetersTest {
     opened.add(
         new ConsumerBuilder(
                 broker.connected().telemetry(Telemetry.NONE.meters(registry)), "orders", "billing")
-            .start(message -> {}));
+            .start(_ -> {}));
     return broker.nextSubscription();
   }
 
@@ -91,7 +91,7 @@ class GapMetersTest {
     opened.add(
         new ConsumerBuilder(
                 broker.connected().telemetry(Telemetry.NONE.meters(registry)), "orders", "billing")
-            .start(message -> {}));
+            .start(_ -> {}));
     Numbers.deliver(broker.nextSubscription(), 1, 2, 3, 7);
     Await.until("it shows", () -> gauge("bowline.consumer.gaps.suspect") == 3);
     assertEquals(0, gauge("bowline.consumer.gaps.open"));

@@ -45,7 +45,7 @@ class BlockedLaneDetectorTest {
     scan.scanMessages(held, List.of(), 0, now);
     List<String> reasons = new ArrayList<>();
     BlockedLaneFormatter.addHealthReasons(
-        lanes.findBlockedLanes(held, lane -> limit, prefetches, now), now, reasons);
+        lanes.findBlockedLanes(held, _ -> limit, prefetches, now), now, reasons);
     return String.join("\n", reasons);
   }
 

@@ -35,7 +35,7 @@ class ConsumerHealthMonitorTest {
           null,
           null,
           () -> now,
-          (delay, task) -> {});
+          (_, _) -> {});
   private final ConsumerHealthMonitor monitor =
       new ConsumerHealthMonitor(
           "test",

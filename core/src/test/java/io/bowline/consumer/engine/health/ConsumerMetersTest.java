@@ -150,7 +150,7 @@ class ConsumerMetersTest {
       return Backlog.ofAll("orders", "billing", 7, Quality.AT_MOST);
     });
     ConsumerBuilder builder = new ConsumerBuilder(unmeasured.connected(), "orders", "billing");
-    try (ReliableConsumer one = builder.lagEvery(Duration.ofMillis(1)).start(message -> {})) {
+    try (ReliableConsumer _ = builder.lagEvery(Duration.ofMillis(1)).start(_ -> {})) {
       ScriptedSubscription member = unmeasured.nextSubscription();
       member.deliver("k", "a");
       awaitAccepted(member, "a");
@@ -176,7 +176,7 @@ class ConsumerMetersTest {
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver(1, "k", "held", Map.of());
     Await.until("it arrived", () -> member.handedOut() == 1);
-    member.ours(delivery -> false);
+    member.ours(_ -> false);
     hold.countDown();
     Await.until("it is counted", () -> count("bowline.consumer.acknowledgements.lost") == 1);
     member.inPoll(() -> member.listener().lost(Set.of(1))).join();

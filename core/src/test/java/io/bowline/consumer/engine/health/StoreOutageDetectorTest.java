@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** A store counts as lost only after it has been silent throughout a long standstill. */
 class StoreOutageDetectorTest {
   private static final StalledConsumerState IDLE =
-      new StalledConsumerState(false, false, lane -> false);
+      new StalledConsumerState(false, false, _ -> false);
 
   private final ManualMachine clock = new ManualMachine();
   private final StoreOutageDetector watch =
@@ -61,7 +61,7 @@ class StoreOutageDetectorTest {
           }
         };
     InvocationHandler calls =
-        (proxy, method, arguments) ->
+        (_, method, arguments) ->
             method.getName().equals("pool") ? direct : method.invoke(clock, arguments);
     return (Machine)
         Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Machine.class}, calls);
@@ -118,7 +118,7 @@ class StoreOutageDetectorTest {
     assertTrue(isLost() && watch.isUnreachable(store));
     assertEquals(
         Optional.empty(),
-        watch.findUnreachableStore(() -> new StalledConsumerState(true, false, lane -> false)));
+        watch.findUnreachableStore(() -> new StalledConsumerState(true, false, _ -> false)));
 
     watch.recordProgress();
     standStill(24);

@@ -21,7 +21,7 @@ class AttemptCounterTest {
   private final HandlerInvocation call =
       Arrivals.call(Arrivals.stamped(new AssignedLaneState(0), "m"));
   private final AttemptCounter attempts =
-      new AttemptCounter(store, Retry.attempts(3), "billing", message -> "");
+      new AttemptCounter(store, Retry.attempts(3), "billing", _ -> "");
 
   @Test
   void aCallThatCountsForNothingIsForgiven() {

@@ -116,7 +116,7 @@ class DedupeClaimTrackerTest {
 
   private InFlightMessage respelled(String nativeId) {
     return new InFlightMessage(
-        inFlight.delivery, lane, RespelledMessages.order(nativeId), finished -> {});
+        inFlight.delivery, lane, RespelledMessages.order(nativeId), _ -> {});
   }
 
   @Test

@@ -236,7 +236,7 @@ class RetryStoreWriterTest {
     // A revocation waits while the lane counts running work.
     AssignedLaneState lane = failForAnHour("a1").front.lane;
     Map<String, Integer> runningWorkByCall = new HashMap<>();
-    store.before = (method, arguments) -> runningWorkByCall.put(method, lane.runningCount());
+    store.before = (method, _) -> runningWorkByCall.put(method, lane.runningCount());
 
     runStoreThread();
 

@@ -67,7 +67,7 @@ final class SteppedMember implements AutoCloseable {
   /** The store has room for 3 keys, 1 of them parked, and 5 messages; 2 keys are leased at once. */
   SteppedMember() {
     RetryStoreSettings settings =
-        new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR, message -> "");
+        new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR, _ -> "");
     SteadyClock clock = machine.newClock();
     components =
         new RetryStoreComponents(
@@ -87,7 +87,7 @@ final class SteppedMember implements AutoCloseable {
             machine,
             clock,
             removed -> counted.add(removed.message.text()),
-            failure -> {});
+            _ -> {});
     keyLoader = new RetryKeyCacheLoader(components.queues(), components.state(), clock);
   }
 
@@ -111,7 +111,7 @@ final class SteppedMember implements AutoCloseable {
             delivery,
             messageBuffer.getOrCreateLane(lane),
             delivery.asReceived(),
-            done -> acknowledged.add(text));
+            _ -> acknowledged.add(text));
     messageBuffer.addArrived(message);
     return message;
   }
@@ -120,7 +120,7 @@ final class SteppedMember implements AutoCloseable {
     Written delivery = delivery(0, text);
     return new Content(
         delivery.asReceived().id(),
-        RetryEnvelopeCodec.encode(delivery, value -> new byte[0]),
+        RetryEnvelopeCodec.encode(delivery, _ -> new byte[0]),
         delivery.body(),
         0,
         0);

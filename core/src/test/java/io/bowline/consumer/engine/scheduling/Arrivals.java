@@ -15,7 +15,7 @@ public final class Arrivals {
   private Arrivals() {}
 
   public static InFlightMessage of(AssignedLaneState lane, @Nullable String key, int bytes) {
-    return of(lane, key, bytes, finished -> {});
+    return of(lane, key, bytes, _ -> {});
   }
 
   public static InFlightMessage of(
@@ -30,7 +30,7 @@ public final class Arrivals {
     Written delivery = new Written(lane.lane, null, headers, new byte[0], "0");
     Origin origin = new Origin("orders", lane.lane, "0", "id");
     Received message = Received.of(origin, null, headers, delivery.body());
-    return new InFlightMessage(delivery, lane, message, finished -> {});
+    return new InFlightMessage(delivery, lane, message, _ -> {});
   }
 
   private static InFlightMessage of(

@@ -31,7 +31,7 @@ class ConsumerMessageBufferTest {
     ConsumerMessageBuffer held = new ConsumerMessageBuffer();
     Delivery delivery = new Written(0, "key", Map.of("name", "x".repeat(996)), new byte[10], "0");
     InFlightMessage inFlight =
-        new InFlightMessage(delivery, held.getOrCreateLane(0), delivery.asReceived(), done -> {});
+        new InFlightMessage(delivery, held.getOrCreateLane(0), delivery.asReceived(), _ -> {});
     held.addArrived(inFlight);
     assertEquals(1_013, held.bytes());
     held.removeSettled(inFlight);

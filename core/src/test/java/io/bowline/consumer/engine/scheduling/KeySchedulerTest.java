@@ -197,7 +197,7 @@ class KeySchedulerTest {
 
   private InFlightMessage[] works(int count) {
     InFlightMessage[] works = new InFlightMessage[count];
-    Arrays.setAll(works, at -> Arrivals.of(lane, "a", 0));
+    Arrays.setAll(works, _ -> Arrivals.of(lane, "a", 0));
     return works;
   }
 

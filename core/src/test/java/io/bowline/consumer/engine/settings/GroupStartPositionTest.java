@@ -20,13 +20,13 @@ class GroupStartPositionTest {
   private final List<Optional<Instant>> started = new ArrayList<>();
 
   private void start(Instant time) {
-    GroupStarting starting = (spec, at) -> started.add(at);
+    GroupStarting starting = (_, at) -> started.add(at);
     Transport transport =
         (Transport)
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Transport.class},
-                (proxy, capability, arguments) -> Optional.of(starting));
+                (_, _, _) -> Optional.of(starting));
     new GroupStartPosition(Optional.of(time))
         .storeInitialPositions(transport, new SubscriptionSpec("orders", "billing", 1), null, NOW);
   }

@@ -111,7 +111,7 @@ final class FinishedMessageQueueTest {
       ConcurrentHashMap<InFlightMessage, Integer> numbers) {
     try {
       begin.await();
-    } catch (InterruptedException unexpected) {
+    } catch (InterruptedException _) {
       return;
     }
     for (int i = 1; i <= each; i++) {

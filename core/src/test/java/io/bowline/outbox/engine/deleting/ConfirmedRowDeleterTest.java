@@ -28,11 +28,11 @@ final class ConfirmedRowDeleterTest {
           new SentLaneNumberRecorder("shop", store(), () -> now),
           Runnable::run,
           () -> now,
-          took -> {});
+          _ -> {});
 
   private OutboxStore store() {
     InvocationHandler handler =
-        (proxy, method, arguments) -> {
+        (_, _, arguments) -> {
           Map<?, ?> lanes = (Map<?, ?>) arguments[0];
           deletions.add(lanes.values().stream().mapToInt(rows -> ((Map<?, ?>) rows).size()).sum());
           if (failing) {
@@ -50,7 +50,7 @@ final class ConfirmedRowDeleterTest {
       LaneLease lease = new LaneLease(i % 3, "relay", 1);
       deletes.add(
           new ConfirmedRowDeleter.LaneDeletion(
-              lease, Map.of(++lastRow, "m"), (held, failure) -> {}));
+              lease, Map.of(++lastRow, "m"), (_, _) -> {}));
     }
   }
 
@@ -83,7 +83,7 @@ final class ConfirmedRowDeleterTest {
     confirm(50);
     deletions.clear();
     ConfirmedRowDeleter.DeletionListener confirming =
-        (held, failure) -> {
+        (_, _) -> {
           confirm(2);
           deletes.deleteWithoutDelay();
         };

@@ -124,7 +124,7 @@ final class NumberedRowRetryTest {
   void aFailureBeforeTheFirstAttemptDoesNotMakeTheNextMessageAFirstOne()
       throws InterruptedException {
     AtomicInteger lookups = new AtomicInteger();
-    relay.broker.lookup(topic -> {
+    relay.broker.lookup(_ -> {
       if (lookups.incrementAndGet() == 2) { // the first is the relay's, then the producer's
         throw new TransportException(Verdict.NOT_STORED, "no leader");
       }

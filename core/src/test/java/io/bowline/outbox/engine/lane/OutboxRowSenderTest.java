@@ -59,7 +59,7 @@ final class OutboxRowSenderTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) -> {
+            (_, _, _) -> {
               throw new OutOfMemoryError("a test");
             }));
   }

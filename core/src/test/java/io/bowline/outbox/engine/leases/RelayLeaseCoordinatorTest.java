@@ -129,7 +129,7 @@ final class RelayLeaseCoordinatorTest {
   private void sendWhilePingsFail(Verdict verdict) throws InterruptedException {
     outbox.relays = 2;
     sendFirst();
-    relay.broker.lookup(topic -> {
+    relay.broker.lookup(_ -> {
       throw new TransportException(verdict, "on purpose");
     });
     renewFor(SteppedRelay.LEASE.multipliedBy(2));
@@ -147,7 +147,7 @@ final class RelayLeaseCoordinatorTest {
     sendWhilePingsFail(Verdict.UNKNOWN);
     assertNull(outbox.lease);
 
-    relay.broker.lookup(topic -> 1);
+    relay.broker.lookup(_ -> 1);
     renewFor(Duration.ofSeconds(2));
     assertNotNull(relay.lane.lease());
   }
@@ -240,7 +240,7 @@ final class RelayLeaseCoordinatorTest {
     outbox.relays = 2;
     relay.confirm(sendFirst());
     relay.confirm(relay.next("a2"));
-    relay.broker.lookup(topic -> failLookup());
+    relay.broker.lookup(_ -> failLookup());
     outbox.appendTo("audit", "b1");
     relay.advance(Duration.ofSeconds(1));
     relay.read();
@@ -349,7 +349,7 @@ final class RelayLeaseCoordinatorTest {
     outbox.relays = 2;
     relay.confirm(sendFirst());
     relay.confirm(relay.next("a2"));
-    relay.broker.lookup(topic -> {
+    relay.broker.lookup(_ -> {
       throw new TransportException(Verdict.REFUSED, "no such topic");
     });
     outbox.appendTo("audit", "b1");

@@ -58,7 +58,7 @@ final class OutboxBatchReaderTest {
   private void readFor(Duration time) {
     for (int i = 0; i < time.toMillis() / 10; i++) {
       relay.runLane();
-      reader.readAndDeliverRows(damaged -> failedReads++);
+      reader.readAndDeliverRows(_ -> failedReads++);
       relay.advance(Duration.ofMillis(10));
     }
   }

@@ -68,7 +68,7 @@ final class OutboxLaneReadPlannerTest {
   void nothingIsReadWhileMuchWaitsForItsDeletion() {
     List<OutboxRow> sent = rows(3, LARGE);
     read(sent, 1);
-    sent.forEach(row -> queue.takeRowsOfNextKey(1));
+    sent.forEach(_ -> queue.takeRowsOfNextKey(1));
     sent.forEach(row -> queue.recordConfirm(row.id()));
     assertFalse(hasRoom(false, 1));
     queue.confirmedRows().endDeletion(queue.confirmedRows().beginDeletion(), true);

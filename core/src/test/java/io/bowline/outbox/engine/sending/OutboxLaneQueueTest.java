@@ -74,7 +74,7 @@ final class OutboxLaneQueueTest {
     proven.tryAdmitSend(TestDestinations.key("earlier"), 0);
     proven.recordConfirm(0);
     proven.recordConfirmedSize(100);
-    return new OutboxLaneQueue(row -> proven);
+    return new OutboxLaneQueue(_ -> proven);
   }
 
   @Test
@@ -405,7 +405,7 @@ final class OutboxLaneQueueTest {
   @Test
   void anEvictedDestinationKeepsFourKeysAndSendsTheOthersOnceAfterTheyAreReadAgain() {
     RelayDestination offline = TestDestinations.one();
-    OutboxLaneQueue lane = new OutboxLaneQueue(row -> offline);
+    OutboxLaneQueue lane = new OutboxLaneQueue(_ -> offline);
     List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
     lane.add(rows);
     for (int i = 0; i < 6; i++) {

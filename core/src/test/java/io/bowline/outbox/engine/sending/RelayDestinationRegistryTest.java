@@ -26,7 +26,7 @@ final class RelayDestinationRegistryTest {
           Retry.forever(),
           new SplittableRandom(1),
           Runnable::run,
-          rows -> List.of(),
+          _ -> List.of(),
           () -> events.add("found"),
           () -> 0);
 

@@ -22,17 +22,17 @@ public final class TestDestinations {
         1,
         RETRY,
         new SplittableRandom(1),
-        new DestinationSendQueue(Runnable::run, rows -> List.of()));
+        new DestinationSendQueue(Runnable::run, _ -> List.of()));
   }
 
   /** Of topics with one lane. */
   public static RelayDestinationRegistry all() {
     return new RelayDestinationRegistry(
-        topic -> 1,
+        _ -> 1,
         RETRY,
         new SplittableRandom(1),
         Runnable::run,
-        rows -> List.of(),
+        _ -> List.of(),
         () -> {},
         () -> 0);
   }
@@ -44,6 +44,6 @@ public final class TestDestinations {
   /** A queue all of whose rows have the same destination. */
   public static OutboxLaneQueue queue() {
     RelayDestination all = one();
-    return new OutboxLaneQueue(row -> all);
+    return new OutboxLaneQueue(_ -> all);
   }
 }

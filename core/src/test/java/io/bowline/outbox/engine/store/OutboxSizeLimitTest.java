@@ -149,7 +149,7 @@ final class OutboxSizeLimitTest {
   @Test
   void aLongBacklogIsCountedInTheBackground() throws IOException {
     CompletableFuture<Long> result = new CompletableFuture<>();
-    apart = most -> result;
+    apart = _ -> result;
     OutboxSizeLimit bound = bound(500_000);
     pending = 500_000;
     append(bound, 1);
@@ -165,15 +165,15 @@ final class OutboxSizeLimitTest {
   void anAppendThatMayNotReadIsRefusedOneCountLater() throws IOException {
     CompletableFuture<Long> result = new CompletableFuture<>();
     OutboxSizeLimit bound = bound(2);
-    assertTrue(bound.tryAdmit(this::count, most -> result, 1, false));
+    assertTrue(bound.tryAdmit(this::count, _ -> result, 1, false));
     result.complete(2L);
-    assertFalse(bound.tryAdmit(this::count, most -> result, 1, false));
+    assertFalse(bound.tryAdmit(this::count, _ -> result, 1, false));
     assertEquals(0, counted);
   }
 
   @Test
   void theLimitHoldsThoughCountsInTheBackgroundFail() throws IOException {
-    apart = most -> CompletableFuture.failedFuture(new IOException("no connection"));
+    apart = _ -> CompletableFuture.failedFuture(new IOException("no connection"));
     OutboxSizeLimit bound = bound(500_000);
     pending = 500_000;
     append(bound, 1);

@@ -44,7 +44,7 @@ class KeySendQueueTest {
     assertTrue(inFlight);
     pipelined.recordConfirm(pipelined.nextNumber());
     pipelined.decrementInFlight();
-    List<LaneSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
+    List<LaneSend> sends = IntStream.range(0, count).mapToObj(_ -> send(pipelined)).toList();
     assertNull(pipelined.takeNext());
     for (LaneSend send : sends) {
       send.keyNumber = pipelined.nextNumber();

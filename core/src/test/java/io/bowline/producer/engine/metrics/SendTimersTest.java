@@ -91,11 +91,11 @@ final class SendTimersTest {
 
   @Test
   void anAdditionOfTheUserGetsRealObservationsAlsoIfItComesLate() {
-    GlobalObservationConvention<Observation.Context> convention = context -> true;
+    GlobalObservationConvention<Observation.Context> convention = _ -> true;
     List<Consumer<ObservationConfig>> additions =
         List.of(
-            config -> config.observationHandler(context -> true),
-            config -> config.observationPredicate((name, context) -> true),
+            config -> config.observationHandler(_ -> true),
+            config -> config.observationPredicate((_, _) -> true),
             config -> config.observationFilter(context -> context),
             config -> config.observationConvention(convention));
     for (Consumer<ObservationConfig> addition : additions) {

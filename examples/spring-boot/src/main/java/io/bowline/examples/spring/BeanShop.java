@@ -23,7 +23,7 @@ public final class BeanShop {
   @Bean
   @Profile("demo")
   static CommandLineRunner firstOrders(Orders orders) {
-    return arguments -> {
+    return _ -> {
       for (int order = 1; order <= 5; order++) {
         orders.place("anna", "espresso");
       }

@@ -36,7 +36,7 @@ final class FirstStartWithFlywayIT {
 
   static class FirstData {
     FirstData(TransactionTemplate transactions, JdbcTemplate jdbc, ApplicationContext context) {
-      transactions.executeWithoutResult(status -> {
+      transactions.executeWithoutResult(_ -> {
         jdbc.queryForList("select * from flyway_schema_history");
         context.publishEvent(new ShopOpened("north"));
       });

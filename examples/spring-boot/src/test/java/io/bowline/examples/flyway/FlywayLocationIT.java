@@ -155,7 +155,7 @@ final class FlywayLocationIT {
     DataSource database = createDatabase(vendor);
     migrate(database, TABLES + vendor);
 
-    try (Connection handler = beginWriting(database)) {
+    try (var _ = beginWriting(database)) {
       migrate(database, TABLES + vendor);
     }
 
@@ -179,7 +179,7 @@ final class FlywayLocationIT {
             .placeholderReplacement(false)
             .load();
 
-    try (Connection handler = beginWriting(database)) {
+    try (var _ = beginWriting(database)) {
       String error = assertThrows(FlywayException.class, upgrade::migrate).toString();
       assertTrue(error.toLowerCase(Locale.ROOT).matches("(?s).*lock (wait )?timeout.*"), error);
     }

@@ -39,7 +39,7 @@ final class FlywayUpgradeIT {
     AtomicInteger calls = new AtomicInteger();
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
       inbox
-          .handler((message, connection) -> calls.incrementAndGet())
+          .handler((_, _) -> calls.incrementAndGet())
           .handle(
               Received.of(
                   new Received.Origin("orders", 0, "0", "new"), null, Map.of(), new byte[0]));

@@ -145,7 +145,7 @@ final class OwnSchemaIT {
     Message message = Message.to("orders").key("anna").id(order).text(order);
     service
         .getBean(TransactionTemplate.class)
-        .executeWithoutResult(status -> outbox.append(message));
+        .executeWithoutResult(_ -> outbox.append(message));
   }
 
   private void awaitBill(String schema, String order) {

@@ -30,7 +30,7 @@ final class ActuatorPathsTest {
     @Bean
     @Order(1)
     static SecurityFilterChain publicApi(HttpSecurity http) throws Exception {
-      return http.securityMatcher(request -> true)
+      return http.securityMatcher(_ -> true)
           .authorizeHttpRequests(paths -> paths.anyRequest().permitAll())
           .csrf(csrf -> csrf.disable())
           .build();

@@ -441,7 +441,7 @@ final class AlertDrillIT {
                 jdbc
                     .query(
                         "select customer, order_number from invoice",
-                        (row, index) -> row.getString(1) + " " + row.getInt(2))
+                        (row, _) -> row.getString(1) + " " + row.getInt(2))
                     .stream()
                     .sorted()
                     .toList();

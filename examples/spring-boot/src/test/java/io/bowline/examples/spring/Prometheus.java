@@ -94,7 +94,7 @@ final class Prometheus implements AutoCloseable {
   private boolean isReady() {
     try {
       return get("/-/ready").statusCode() == 200;
-    } catch (UncheckedIOException notListening) {
+    } catch (UncheckedIOException _) {
       return false;
     }
   }

@@ -124,7 +124,7 @@ final class Replica implements AutoCloseable {
   private static int status(Request request) {
     try {
       return request.send().statusCode();
-    } catch (UncheckedIOException away) {
+    } catch (UncheckedIOException _) {
       return NO_ANSWER;
     }
   }

@@ -28,7 +28,7 @@ final class TaxService implements AutoCloseable {
 
     @Bean
     static ConsumerCustomizer taxLookup(@Value("${tax.address}") URI address) {
-      return (consumer, listener) ->
+      return (consumer, _) ->
           consumer.intercept(call -> {
             lookUpTax(address);
             call.proceed();

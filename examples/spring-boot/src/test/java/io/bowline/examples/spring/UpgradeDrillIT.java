@@ -61,7 +61,7 @@ final class UpgradeDrillIT {
     drill(
         "example",
         profile,
-        (project, database, broker) -> new ReleasedExample(project, database, profile));
+        (project, database, _) -> new ReleasedExample(project, database, profile));
   }
 
   @ParameterizedTest
@@ -218,7 +218,7 @@ final class UpgradeDrillIT {
     }
 
     private List<String> query(String query) {
-      return new JdbcTemplate(connection).query(query, (row, number) -> row.getString(1));
+      return new JdbcTemplate(connection).query(query, (row, _) -> row.getString(1));
     }
 
     @Override

@@ -90,7 +90,7 @@ final class ShopIT {
 
   @Test
   void onlyCommittedOrdersAreBilledAndEachOnce() {
-    try (var context = start(none -> {}, "bowline.listener.gap-store=true")) {
+    try (var context = start(_ -> {}, "bowline.listener.gap-store=true")) {
       Shop shop = context.getBean(Shop.class);
       TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
       TransactionTemplate transaction =
@@ -102,7 +102,7 @@ final class ShopIT {
       assertThrows(
           TransactionException.class,
           () ->
-              transaction.executeWithoutResult(status -> {
+              transaction.executeWithoutResult(_ -> {
                 shop.place(new Order("half", "alice"));
                 Message large = Message.to("orders").body(new byte[16 << 20]);
                 assertThrows(IllegalArgumentException.class, () -> outbox.append(large));
@@ -111,7 +111,7 @@ final class ShopIT {
       Message twice = Message.to("orders").key("alice").id("same");
       for (int i = 0; i < 2; i++) {
         transaction.executeWithoutResult(
-            status -> outbox.append(twice, new OrderPlaced("copied", "alice")));
+            _ -> outbox.append(twice, new OrderPlaced("copied", "alice")));
       }
       shop.place(new Order("last", "alice"));
 
@@ -161,7 +161,7 @@ final class ShopIT {
         carts.save(Cart.filled("rolled back"));
         status.setRollbackOnly();
       });
-      transaction.executeWithoutResult(status -> carts.save(carts.save(Cart.filled("twice"))));
+      transaction.executeWithoutResult(_ -> carts.save(carts.save(Cart.filled("twice"))));
 
       assertEquals(
           List.of(new CartFilled("twice")),
@@ -371,7 +371,7 @@ final class ShopIT {
     "bowline.create-tables=never, MongoSchema.create"
   })
   void aFeatureThatNeedsSqlFailsTheStart(String property, String missing) {
-    assertStartFails(missing, none -> {}, property);
+    assertStartFails(missing, _ -> {}, property);
   }
 
   @Test
@@ -381,7 +381,7 @@ final class ShopIT {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {DataSource.class},
-                (proxy, method, arguments) -> method.invoke(name, arguments));
+                (_, method, arguments) -> method.invoke(name, arguments));
     ApplicationContextInitializer<GenericApplicationContext> both =
         beans -> beans.registerBean(DataSource.class, () -> unused);
     assertStartFails("Set bowline.database.kind", both);

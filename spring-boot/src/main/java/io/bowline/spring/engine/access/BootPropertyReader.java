@@ -67,7 +67,7 @@ public final class BootPropertyReader {
 
   private <T> Optional<T> bindAndMarkUsed(String name, Bindable<T> type) {
     Optional<T> value = Optional.ofNullable(binder.bind(fullName(name), type).orElse(null));
-    value.ifPresent(found -> markUsed(fullName(name)));
+    value.ifPresent(_ -> markUsed(fullName(name)));
     return value;
   }
 

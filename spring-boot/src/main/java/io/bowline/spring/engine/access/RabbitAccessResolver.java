@@ -310,7 +310,7 @@ final class RabbitAccessResolver {
   private String percentDecode(String text) {
     try {
       return StringUtils.uriDecode(text, UTF_8);
-    } catch (IllegalArgumentException showsTheText) {
+    } catch (IllegalArgumentException _) {
       throw new IllegalStateException(
           bootProperties.fullName(ADDRESSES_PROPERTY) + " is malformed. Write %25 for %");
     }

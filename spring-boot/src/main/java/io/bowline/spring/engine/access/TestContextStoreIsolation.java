@@ -48,7 +48,7 @@ public final class TestContextStoreIsolation {
       return PlacementStore.of(store).stream()
           .flatMap(placements -> placements.readAll().stream())
           .anyMatch(placement -> !placement.owner().isOutbox());
-    } catch (RuntimeException unreadable) { // each consumer checks again when it starts
+    } catch (RuntimeException _) { // each consumer checks again when it starts
       return false;
     }
   }

@@ -107,7 +107,7 @@ public final class EventClassRegistry {
 
     String topic = topicResolver.apply(event);
     event.addClassesTo(
-        classesByTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
+        classesByTopicAndName.computeIfAbsent(topic, _ -> new ConcurrentHashMap<>()));
     keylessEvents.checkEvent(event, topic);
     if (!event.typeName().isEmpty() && event.eventClass().getTypeParameters().length > 0) {
       log.warn(

@@ -114,7 +114,7 @@ public final class Jackson2Codec implements Codec<Object> {
   private static Optional<Object> parse(byte[] body) {
     try {
       return Optional.ofNullable(PLAIN_MAPPER.readValue(body, Object.class));
-    } catch (IOException dialect) {
+    } catch (IOException _) {
       return Optional.empty(); // the application's mapper may accept more than JSON
     }
   }
@@ -196,7 +196,7 @@ public final class Jackson2Codec implements Codec<Object> {
     Object value;
     try {
       value = reader.readValue(message.body());
-    } catch (InvalidDefinitionException undefined) {
+    } catch (InvalidDefinitionException _) {
       throw new IllegalStateException(
           "Jackson cannot create a "
               + type.toCanonical()
@@ -236,7 +236,7 @@ public final class Jackson2Codec implements Codec<Object> {
       // showing it reveals nothing of the body.
       String property =
           mismatched.getPath().stream()
-              .reduce((first, last) -> last)
+              .reduce((_, last) -> last)
               .map(step -> step.getFieldName() == null ? "" : ", in " + step.getFieldName())
               .orElse("");
       return "a missing or null value for a primitive " + mismatched.getTargetType() + property;

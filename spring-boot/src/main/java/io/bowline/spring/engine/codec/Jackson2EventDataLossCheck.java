@@ -160,7 +160,7 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
         property.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
       }
       return Optional.of(names);
-    } catch (JsonMappingException | RuntimeException unreadable) {
+    } catch (JsonMappingException | RuntimeException _) {
       return Optional.empty(); // a sender need not be able to read its class
     }
   }

@@ -40,7 +40,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
     ObjectMapper copy;
     try {
       copy = mapper.copy();
-    } catch (IllegalStateException noCopy) {
+    } catch (IllegalStateException _) {
       log.warn(
           "Times in messages are not checked for their unit, so milliseconds may be read as"
               + " seconds, and events are not checked for getters. Override copy() in {}",
@@ -118,7 +118,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
       String text = token != null && token.isScalarValue() ? parser.getText() : "";
       try {
         return requireRightUnit(parser, text, super.deserialize(parser, context));
-      } catch (DateTimeException | ArithmeticException tooLarge) {
+      } catch (DateTimeException | ArithmeticException _) {
         throw new WrongUnit(parser, "a time that is out of range");
       }
     }

@@ -115,7 +115,7 @@ public final class MessageKeyConverter implements AutoCloseable {
                   DefaultConversionService.getSharedInstance().convert(key, serializerKeyType))
               .orElse(key)
           : key;
-    } catch (ConversionException quotesTheKey) {
+    } catch (ConversionException _) {
       throw new IllegalArgumentException(
           "The key for topic %s is no %s, which its serializer takes. To send it as text, use Message.to(topic).key(text)"
               .formatted(topic, serializerKeyType.getSimpleName()));

@@ -148,7 +148,7 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
   private String databaseNameOrEmpty(Received message) {
     try {
       return Objects.requireNonNullElse(routing.databaseOf().apply(message), "");
-    } catch (Throwable thrownAgainByHandle) {
+    } catch (Throwable _) {
       return "";
     }
   }
@@ -191,7 +191,7 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
     String shown =
         LogSafeText.escape(name.substring(0, Math.min(name.length(), StoredNameCheck.MAX_LENGTH)));
     long now = nanoClock.getAsLong();
-    long waitedNanos = now - unknownSinceNanosByDatabase.computeIfAbsent(shown, any -> now);
+    long waitedNanos = now - unknownSinceNanosByDatabase.computeIfAbsent(shown, _ -> now);
     String reason =
         "The message belongs to database '%s', which is not listed in BowlineDatabases"
             .formatted(shown);

@@ -83,7 +83,7 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
   public CompletableFuture<?> createEventTopic(String topic) {
     CompletableFuture<?> creation =
         creationsByEventTopic.computeIfAbsent(
-            topic, any -> startTopicCreation(topic).thenRun(() -> auditEventTopic(topic)));
+            topic, _ -> startTopicCreation(topic).thenRun(() -> auditEventTopic(topic)));
     if (creation.isCompletedExceptionally()) {
       creationsByEventTopic.remove(topic, creation);
     }
@@ -233,7 +233,7 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
       return connection.hasEverConnected()
           ? Optional.of(LateStart.startNow(description, start))
           : Optional.empty();
-    } catch (LateStart.NotYet waiting) {
+    } catch (LateStart.NotYet _) {
       return Optional.empty();
     } catch (TransportException away) {
       if (away.verdict() == Verdict.REFUSED) {

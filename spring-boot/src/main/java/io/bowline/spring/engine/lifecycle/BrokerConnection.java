@@ -142,7 +142,7 @@ public final class BrokerConnection extends PhasedLifecycle
 
   @Override
   public void close() {
-    shutdownTime.closeWithinRemainingTime("connection", allowed -> disconnect());
+    shutdownTime.closeWithinRemainingTime("connection", _ -> disconnect());
   }
 
   private void disconnect() {

@@ -201,7 +201,7 @@ public final class ServiceTopicAuditor {
     }
     try {
       var _ = done.await(MAX_START_DELAY.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -283,7 +283,7 @@ public final class ServiceTopicCreator {
    * Creates what listeners and events lack on a broker; after a failure, the next call continues.
    */
   void createPendingTopics(String brokerBeanName, Bowline broker) {
-    synchronized (locksByBroker.computeIfAbsent(brokerBeanName, any -> new Object())) {
+    synchronized (locksByBroker.computeIfAbsent(brokerBeanName, _ -> new Object())) {
       List<TopicRequirement> pending =
           uncreatedTopicUses().filter(one -> one.brokerBeanName().equals(brokerBeanName)).toList();
       if (pending.isEmpty()) {
@@ -324,7 +324,7 @@ public final class ServiceTopicCreator {
     for (TopicRequirement use : usesOfTopic) {
       for (Optional<String> dead : List.of(Optional.<String>empty(), use.spec().deadLetters())) {
         groupsByDeadLetters
-            .computeIfAbsent(dead, any -> new TreeSet<>())
+            .computeIfAbsent(dead, _ -> new TreeSet<>())
             .addAll(isNew || addsGroupToExistingTopic(use) ? use.spec().groups() : List.of());
       }
     }

@@ -107,12 +107,12 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
       if (earlier != null) {
         earlier.awaitEarlierMessages(message, maxBlock);
       }
-    } catch (TimeoutException late) {
+    } catch (TimeoutException _) {
       String advice = ", and is still in the outbox after %s. Check the health of its relay";
       return rejectSend(message, overtakes + advice.formatted(maxBlock), null);
     } catch (ExecutionException failed) {
       return rejectSend(message, overtakes + ", and the outbox cannot be read", failed.getCause());
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return rejectSend(message, "its thread was interrupted", null);
     }
@@ -205,7 +205,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   private static void closeProducer(CompletableFuture<ReliableProducer> opening, Duration timeout) {
-    ReliableProducer producer = opening.exceptionally(none -> null).join();
+    ReliableProducer producer = opening.exceptionally(_ -> null).join();
     if (producer != null) {
       producer.close(timeout);
     }

@@ -48,7 +48,7 @@ public final class SpringAmqpDeclarer implements SmartInitializingSingleton {
   private volatile boolean declared;
 
   /** Whether a bean describes an exchange; true for all until the beans could be read. */
-  private volatile Predicate<String> mayBeDescribed = exchange -> true;
+  private volatile Predicate<String> mayBeDescribed = _ -> true;
 
   public SpringAmqpDeclarer(ListableBeanFactory beans) {
     this.beans = beans;

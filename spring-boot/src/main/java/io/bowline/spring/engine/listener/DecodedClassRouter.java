@@ -83,7 +83,7 @@ record DecodedClassRouter(
       return true;
     } catch (Postponed outage) {
       throw outage;
-    } catch (RuntimeException needsHeaders) {
+    } catch (RuntimeException _) {
       return false;
     }
   }
@@ -105,6 +105,6 @@ record DecodedClassRouter(
                   methodsByClass.keySet().stream().map(Class::getName).toList()));
     }
     skipLog.get().report(message, decoded.getName());
-    return (messages, connection) -> Listener.COMPLETED_STAGE;
+    return (_, _) -> Listener.COMPLETED_STAGE;
   }
 }

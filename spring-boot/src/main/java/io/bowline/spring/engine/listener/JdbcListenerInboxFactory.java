@@ -103,7 +103,7 @@ public record JdbcListenerInboxFactory(
   }
 
   private JdbcInboxBuilder newInboxBuilder(Listener listener) {
-    return configureInbox(listener, database, connection -> {});
+    return configureInbox(listener, database, _ -> {});
   }
 
   /**

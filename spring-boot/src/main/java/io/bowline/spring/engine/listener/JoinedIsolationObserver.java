@@ -79,7 +79,7 @@ final class JoinedIsolationObserver implements TransactionAttributeSource {
     try {
       TransactionManager named = attributeReader.resolveTransactionManager(beanClass, declared);
       return named == null || inboxTransactions.isManagedBy(named);
-    } catch (BeansException unknownManager) {
+    } catch (BeansException _) {
       return false; // the interceptor may find it in a way of its own
     }
   }

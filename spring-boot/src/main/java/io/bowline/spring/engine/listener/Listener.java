@@ -108,7 +108,7 @@ public final class Listener {
         ResolvedMethod member = resolveMethod(method);
         sharing
             .computeIfAbsent(
-                member.settings.annotationValues().subscriptionKey(), any -> new ArrayList<>())
+                member.settings.annotationValues().subscriptionKey(), _ -> new ArrayList<>())
             .add(member);
       }
       List<Listener> listeners = new ArrayList<>();
@@ -256,7 +256,7 @@ public final class Listener {
       List<ResolvedMethod> members, SkippedTypeLog skipLog, Optional<Codec<?>> deserializer) {
     ResolvedMethod first = members.getFirst();
     MethodInvoker skip =
-        (messages, connection) -> {
+        (messages, _) -> {
           skipLog.report(messages.getFirst());
           return COMPLETED_STAGE;
         };

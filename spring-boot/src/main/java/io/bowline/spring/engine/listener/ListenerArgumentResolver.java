@@ -176,7 +176,7 @@ public final class ListenerArgumentResolver {
 
   private ParameterResolver createArgumentResolver(MethodParameter parameter) {
     if (parameter.getParameterType() == Connection.class) {
-      return (messages, connection) -> connection;
+      return (_, connection) -> connection;
     }
     HandlerMethodArgumentResolver resolver = findResolver(parameter);
     if (takesBatches && (resolver != null || !isList(parameter))) {
@@ -186,7 +186,7 @@ public final class ListenerArgumentResolver {
     }
     if (resolver != null) {
       Function<Received, Map<String, Object>> derived = derivedHeadersFor(parameter);
-      return (messages, connection) ->
+      return (messages, _) ->
           resolveWith(resolver, parameter, messages.getFirst(), derived.apply(messages.getFirst()));
     }
     ResolvableType type =
@@ -196,11 +196,11 @@ public final class ListenerArgumentResolver {
     Function<Received, @Nullable Object> one =
         createPerMessageReader(parameter, takesBatches ? type.getGeneric() : type);
     if (!takesBatches) {
-      return (messages, connection) -> one.apply(messages.getFirst());
+      return (messages, _) -> one.apply(messages.getFirst());
     }
     // Any other class refuses an array by itself.
     boolean takesAnyBody = Set.of(String.class, Object.class).contains(type.getGeneric().toClass());
-    return (messages, connection) -> {
+    return (messages, _) -> {
       if (takesAnyBody) {
         messages.forEach(this::rejectListAsElement);
       }

@@ -341,7 +341,7 @@ public record ListenerConsumerStarter(
     boolean inboxLimitsCalls = inbox != null && inbox.limitsConcurrency();
     Optional<SharedConcurrency> shared =
         concurrency
-            .filter(any -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
+            .filter(_ -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
     limits.onListenerStarting(calls -> {
       shared.ifPresent(all -> all.setLimit(calls));

@@ -21,7 +21,7 @@ public final class ListenerLimits {
 
   private final String listenerId;
   private final List<ReliableConsumer> consumers = new ArrayList<>();
-  private IntConsumer limitAcrossTopics = calls -> {};
+  private IntConsumer limitAcrossTopics = _ -> {};
   private OptionalInt concurrency = OptionalInt.empty();
 
   /** Empty if the rate limit was never changed; infinite if it was removed. */

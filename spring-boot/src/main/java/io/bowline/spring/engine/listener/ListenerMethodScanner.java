@@ -143,7 +143,7 @@ public final class ListenerMethodScanner implements BeanPostProcessor {
     MethodIntrospector.MetadataLookup<BowlineListener> lookup =
         method -> AnnotatedElementUtils.findMergedAnnotation(method, BowlineListener.class);
     return methodsByClass.computeIfAbsent(
-        type, any -> MethodIntrospector.selectMethods(type, lookup));
+        type, _ -> MethodIntrospector.selectMethods(type, lookup));
   }
 
   private List<ListenerMethod> methodsOf(Object bean) {

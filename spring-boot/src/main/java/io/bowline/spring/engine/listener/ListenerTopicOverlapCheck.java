@@ -16,7 +16,7 @@ public final class ListenerTopicOverlapCheck {
     ListenerSettings.AnnotationValues declared = listener.settings().annotationValues();
     Listener first =
         listenersBySubscription.computeIfAbsent(
-            List.of(declared.brokerBeanName(), topic, declared.group()), any -> listener);
+            List.of(declared.brokerBeanName(), topic, declared.group()), _ -> listener);
     if (!first.settings().annotationValues().topics().equals(declared.topics())) {
       throw listener
           .methods()

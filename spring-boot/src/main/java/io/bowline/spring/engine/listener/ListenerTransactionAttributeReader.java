@@ -161,7 +161,7 @@ public final class ListenerTransactionAttributeReader {
       try {
         return BeanFactoryAnnotationUtils.qualifiedBeanOfType(
             beans, TransactionManager.class, ofClass);
-      } catch (NoSuchBeanDefinitionException ofSomethingElse) {
+      } catch (NoSuchBeanDefinitionException _) {
         return managerOfConfigurer();
       }
     }

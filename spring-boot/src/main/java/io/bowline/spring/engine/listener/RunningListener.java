@@ -99,7 +99,7 @@ public final class RunningListener implements AutoCloseable {
         }
         syncConsumersWithTopics();
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       topicSyncFailures = List.of("the thread that lists its topics was interrupted");
       Thread.currentThread().interrupt();
     }

@@ -94,12 +94,12 @@ public record SpringHeaderDeriver(MessageKeyConverter keyConverter, ListenerProp
     if (isDerived(name)) {
       value =
           READERS_BY_SPRING_HEADER
-              .getOrDefault(name, any -> keyConverter.read(message, type))
+              .getOrDefault(name, _ -> keyConverter.read(message, type))
               .apply(message);
     } else if (properties.ported() && properties.portedFrom() == SpringProject.RABBITMQ) {
       value =
           READERS_BY_UNPREFIXED_AMQP_HEADER
-              .getOrDefault(name, any -> Optional.empty())
+              .getOrDefault(name, _ -> Optional.empty())
               .apply(message);
     }
     return value.isEmpty() ? Map.of() : Map.of(name, value.get());

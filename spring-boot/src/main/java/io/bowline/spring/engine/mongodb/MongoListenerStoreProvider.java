@@ -34,8 +34,8 @@ public record MongoListenerStoreProvider(
     MongoInbox inbox = createInbox(listener);
     return new SingleDatabaseInbox(
         listener,
-        inbox.handler((message, session) -> listener.handle(List.of(message), null)),
-        inbox.batchHandler((messages, session) -> listener.handle(messages, null)),
+        inbox.handler((message, _) -> listener.handle(List.of(message), null)),
+        inbox.batchHandler((messages, _) -> listener.handle(messages, null)),
         1,
         () -> {});
   }

@@ -30,7 +30,7 @@ public final class JsonStringUnquoter {
   static String unquote(String json) {
     try {
       return json.startsWith("\"") ? (String) JsonParser.any().from(json) : json;
-    } catch (JsonParserException noJson) {
+    } catch (JsonParserException _) {
       return json;
     }
   }

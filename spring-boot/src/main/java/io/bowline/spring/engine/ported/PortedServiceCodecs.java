@@ -134,7 +134,7 @@ public final class PortedServiceCodecs implements TextConvertingCodecs, AutoClos
       Object result;
       try {
         result = DefaultConversionService.getSharedInstance().convert(value, rawClass);
-      } catch (ConversionException quotesTheValue) {
+      } catch (ConversionException _) {
         result = null;
       }
       if (result == null) {

@@ -33,7 +33,7 @@ public final class SpringAmqpValueFormat implements LegacyValueFormat {
         SingletonSupplier.of(() ->
             beans
                 .findClass(AmqpMessageConverterAdapter.CONVERTER_TYPE)
-                .map(present -> new AmqpMessageConverterAdapter(beans)));
+                .map(_ -> new AmqpMessageConverterAdapter(beans)));
   }
 
   @Override

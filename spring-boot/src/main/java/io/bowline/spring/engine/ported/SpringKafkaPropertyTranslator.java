@@ -100,7 +100,7 @@ final class SpringKafkaPropertyTranslator {
         List.of("producer.transaction-id-prefix", "template.transaction-id-prefix")) {
       bootProperties
           .readText(name)
-          .ifPresent(any ->
+          .ifPresent(_ ->
               translation.addUnsupportedProperty(
                   bootProperties.fullName(name), TRANSACTIONS_ADVICE));
     }

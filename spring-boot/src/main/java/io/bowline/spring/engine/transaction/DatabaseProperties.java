@@ -66,7 +66,7 @@ public record DatabaseProperties(
   static boolean isRoutingDataSource(DataSource database) {
     try {
       return database.isWrapperFor(AbstractRoutingDataSource.class);
-    } catch (SQLException | UnsupportedOperationException noWrapper) {
+    } catch (SQLException | UnsupportedOperationException _) {
       return false;
     }
   }

@@ -200,8 +200,8 @@ final class TestContextBrokerIsolationTest {
   void contextsThatATestStartsItselfShareIt() {
     Billing receiving = new Billing(BrokerAwayTest.Worker.class);
     Billing sending = new Billing().with("bowline.address=" + receiving.broker.address());
-    receiving.run(one -> {
-      sending.run(other -> sending.send(Billing.order("one")));
+    receiving.run(_ -> {
+      sending.run(_ -> sending.send(Billing.order("one")));
       assertEquals(List.of("one"), receiving.handle());
     });
   }

@@ -65,7 +65,7 @@ final class SerializerPropertiesTest {
   void aListenerWithoutADeserializerEndsTheStart() {
     says(
         "bowline.values.deserializer",
-        assertThrows(AssertionError.class, () -> writing.run(context -> {})));
+        assertThrows(AssertionError.class, () -> writing.run(_ -> {})));
   }
 
   @Test

@@ -85,7 +85,7 @@ final class ValueMessageConverterTest {
             return message.body();
           }
         };
-    ValueCodecs codecs = type -> naming;
+    ValueCodecs codecs = _ -> naming;
     StaticListableBeanFactory beans = new StaticListableBeanFactory(Map.of("codecs", codecs));
 
     Message placed =

@@ -27,10 +27,10 @@ final class DatabaseRoutingInboxTest {
         new BowlineTableCreator(BowlineProperties.CreateTables.NEVER, List.of());
     DatabaseRoutingInbox.RoutingInboxSettings settings =
         new DatabaseRoutingInbox.RoutingInboxSettings(
-            (pool, check) -> {
+            (_, _) -> {
               throw new AssertionError("No inbox may be opened");
             },
-            (any, connection) -> {},
+            (_, _) -> {},
             Duration.ofDays(1),
             1);
     try (RoutedDatabaseRegistry none =
@@ -42,7 +42,7 @@ final class DatabaseRoutingInboxTest {
         DatabaseRoutingInbox inbox =
             new DatabaseRoutingInbox(
                 none,
-                new InboxRouting(any -> "west", name -> {}, () -> {}),
+                new InboxRouting(_ -> "west", _ -> {}, () -> {}),
                 settings,
                 nanos::get)) {
       assertThrows(Postponed.class, () -> inbox.handle(message));

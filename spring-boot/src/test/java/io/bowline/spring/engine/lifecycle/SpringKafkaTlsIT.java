@@ -80,7 +80,7 @@ final class SpringKafkaTlsIT {
             .with("bowline.address=kafka://" + kafka.hostOf(LocalKafkaListener.TLS), PATIENT)
             .with(SSL, "spring.kafka.ssl.bundle=broker")
             .with(BootSettings.bundle());
-    billing.run(context -> {
+    billing.run(_ -> {
       billing.send(Billing.order("one"));
       Patience.until("it arrives", () -> billing.seen().contains("one"));
     });

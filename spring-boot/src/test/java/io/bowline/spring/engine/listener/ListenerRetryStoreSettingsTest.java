@@ -118,7 +118,7 @@ final class ListenerRetryStoreSettingsTest {
   @Test
   void aListenerThatIsExemptNeedsNoStore() {
     Billing billing = new Billing(Orders.class).with(ALL + "after=5s", OWN + "mode=off");
-    billing.run(context -> assertEquals(List.of("one"), billing.handle(Billing.order("one"))));
+    billing.run(_ -> assertEquals(List.of("one"), billing.handle(Billing.order("one"))));
   }
 
   @ParameterizedTest
@@ -347,7 +347,7 @@ final class ListenerRetryStoreSettingsTest {
   }
 
   private static void isRefused(Shop shop, String reason) {
-    AssertionError failure = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
+    AssertionError failure = assertThrows(AssertionError.class, () -> shop.run(_ -> {}));
     StringBuilder said = new StringBuilder();
     for (Throwable one = failure; one != null; one = one.getCause()) {
       said.append(one.getMessage()).append('\n');

@@ -23,7 +23,7 @@ final class MissingUnitWarningsTest {
           .property("bowline.listener.retry.attempts", "5")
           .property("bowline.listener.retry.max-backoff", "30000")
           .property("bowline.outbox.relay.backoff", "5ms")
-          .run(context -> {});
+          .run(_ -> {});
       assertThat(log.warnings(MissingUnitWarnings.class).lines().map(line -> line.split(" ", 2)[0]))
           .containsExactlyInAnyOrder(
               "bowline.outbox.keep-sent",

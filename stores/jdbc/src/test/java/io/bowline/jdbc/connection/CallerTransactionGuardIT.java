@@ -67,7 +67,7 @@ final class CallerTransactionGuardIT {
             Proxy.newProxyInstance(
                 loader,
                 new Class<?>[] {Connection.class},
-                (proxy, method, arguments) -> {
+                (_, method, arguments) -> {
                   if (method.getName().equals("close")) {
                     return null;
                   }
@@ -79,7 +79,7 @@ final class CallerTransactionGuardIT {
                 });
     return (DataSource)
         Proxy.newProxyInstance(
-            loader, new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> shared);
+            loader, new Class<?>[] {DataSource.class}, (_, _, _) -> shared);
   }
 
   @Test
@@ -136,7 +136,7 @@ final class CallerTransactionGuardIT {
       }
       status.setRollbackOnly();
     });
-    spring.executeWithoutResult(status -> {
+    spring.executeWithoutResult(_ -> {
       Connection callers = DataSourceUtils.getConnection(database);
       try {
         assertEquals(0, trades(callers));

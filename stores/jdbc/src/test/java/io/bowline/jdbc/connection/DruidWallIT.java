@@ -72,7 +72,7 @@ final class DruidWallIT {
           Bowline bowline = Bowline.connect(broker.address())) {
         bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups(name));
         bowline.producer(name).open().send(Message.to("orders").text("an order")).join();
-        bowline.consumer("orders", name).gapStore(gaps).start(inbox.handler((order, sql) -> {}));
+        bowline.consumer("orders", name).gapStore(gaps).start(inbox.handler((_, _) -> {}));
         Patience.until("it is acknowledged", () -> broker.unaccepted("orders", name) == 0);
       }
       Change none = new Change(gaps.claim(new GroupLane("orders", name, 0)), List.of());

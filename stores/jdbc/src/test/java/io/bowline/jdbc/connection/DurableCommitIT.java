@@ -105,7 +105,7 @@ final class DurableCommitIT {
     List<String> used = new ArrayList<>();
     try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
       inbox
-          .handler((message, connection) ->
+          .handler((_, connection) ->
               used.add(setting(new Transaction(connection, Dialects.POSTGRESQL))))
           .handle(fixture.message("m1"));
     }

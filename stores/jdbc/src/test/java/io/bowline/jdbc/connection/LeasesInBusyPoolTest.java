@@ -83,7 +83,7 @@ final class LeasesInBusyPoolTest {
 
   private boolean callUntil(AtomicBoolean isOver) throws SQLException {
     while (!isOver.get()) {
-      try (Connection held = pool.getConnection()) {
+      try (var _ = pool.getConnection()) {
         var _ = Patience.holdsWithin(Duration.ofMillis(20), isOver::get);
       }
     }
@@ -92,7 +92,7 @@ final class LeasesInBusyPoolTest {
 
   /** Its few threads make many requests, none of which keeps the connection afterwards. */
   private void assertRequestsConnectionsAhead() throws SQLException {
-    try (Connection held = pool.getConnection()) {
+    try (var _ = pool.getConnection()) {
       Patience.until("connections are requested ahead", () -> countWaiters() > 5);
       // This list has no virtual threads, which could be starved while they wait at the pool.
       assertTrue(
@@ -113,7 +113,7 @@ final class LeasesInBusyPoolTest {
 
   @Test
   void soIsAWorkerId() throws SQLException {
-    try (var ids =
+    try (var _ =
         SnowflakeIds.leased(JdbcWorkerLeases.in(pool, "shop"))
             .prefix("shop-")
             .lease(LEASE)
@@ -127,7 +127,7 @@ final class LeasesInBusyPoolTest {
     bowline
         .consumer("orders", "billing")
         .retryStore(JdbcRetryStore.in(pool), Duration.ofSeconds(1))
-        .start(order -> {});
+        .start(_ -> {});
     assertRequestsConnectionsAhead();
   }
 
@@ -138,7 +138,7 @@ final class LeasesInBusyPoolTest {
     bowline
         .consumer("orders", "billing")
         .dedupe(JdbcDedupeStore.in(pool).lease(LEASE))
-        .start(order -> {
+        .start(_ -> {
           isRunning.set(true);
           mayEnd.join();
         });

@@ -149,9 +149,9 @@ final class LockWaitTimeoutIT {
     assumeTrue(kind != TestDatabases.H2, "its own lock timeout is shorter");
     Received message = new InboxFixture(database).message("m");
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
-      Handler second = inbox.handler((same, connection) -> {});
+      Handler second = inbox.handler((_, _) -> {});
       inbox
-          .handler((same, connection) ->
+          .handler((_, _) ->
               assertSays(
                   assertThrows(Postponed.class, () -> second.handle(message)),
                   "message m of key user-7",

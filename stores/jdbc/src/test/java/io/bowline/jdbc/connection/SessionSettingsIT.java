@@ -83,7 +83,7 @@ final class SessionSettingsIT {
               TestDatabases.pool(Servers.postgres().address() + "&" + mode + level, 1);
           JdbcInbox inbox = JdbcInbox.in(pool, name + level).purgeByHand().open()) {
         var handler =
-            inbox.handler((message, connection) ->
+            inbox.handler((_, connection) ->
                 seen.add(TestDatabases.queryBoolean(connection, question)));
         for (int copy = 0; copy < 8; copy++) { // the driver prepares a statement at its fifth use
           handler.handle(fixture.message("m1"));

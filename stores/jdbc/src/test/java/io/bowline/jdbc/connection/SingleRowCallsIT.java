@@ -119,7 +119,7 @@ final class SingleRowCallsIT {
         List.of(3, 3, 2, 3, kind == TestDatabases.POSTGRESQL ? 2 : 6),
         List.of(
             fewestRoundTrips(this::takeAndRelease),
-            fewestRoundTrips(any -> takeAndRelease("known")),
+            fewestRoundTrips(_ -> takeAndRelease("known")),
             fewestRoundTrips(this::claimAndFinish),
             fewestRoundTrips(this::beginAndClear),
             fewestRoundTrips(number)));

@@ -65,7 +65,7 @@ final class StoreCallCostIT {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().matches("execute.*|commit")) {
                 statements.set(statements.get() + 1);
               }
@@ -206,7 +206,7 @@ final class StoreCallCostIT {
           .consumer(topic, "billing")
           .parkKey()
           .retryStore(store, Duration.ofMillis(1))
-          .start(message -> {
+          .start(_ -> {
             throw new Unprocessable("no such account");
           });
       Patience.until("all are parked", () -> stored.summary().parked() == MANY);

@@ -205,7 +205,7 @@ final class DamagedMessagesTest {
               JdbcVersionGuard.in(database, "billing")
                   .throughOutbox()
                   .open()
-                  .handler((message, connection) -> applied.add(message.id())));
+                  .handler((message, _) -> applied.add(message.id())));
       try (DurableProducer producer = shop().open(this::connect)) {
         producer.send(message(0, "anna", 1));
         awaitEmpty(producer);
@@ -257,7 +257,7 @@ final class DamagedMessagesTest {
       byte[] erased = whole.clone();
       Arrays.fill(erased, block * BLOCK, (block + 1) * BLOCK, (byte) 0);
       Files.write(file, erased);
-      broker.lose("orders", message -> true);
+      broker.lose("orders", _ -> true);
       try (Warnings errors = new Warnings(DurableProducer.class);
           DurableProducer producer = shop().open(this::connect)) {
         if (!errors.contain(file + " is ")) {

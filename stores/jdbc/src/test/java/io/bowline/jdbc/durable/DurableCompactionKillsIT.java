@@ -128,7 +128,7 @@ final class DurableCompactionKillsIT {
   private void recordArrival(Received message) {
     if (arrived.add(message.id())) {
       firstArrivalsByKey
-          .computeIfAbsent(message.key().orElseThrow(), key -> new ArrayList<>())
+          .computeIfAbsent(message.key().orElseThrow(), _ -> new ArrayList<>())
           .add(message.id());
     }
   }
@@ -145,7 +145,7 @@ final class DurableCompactionKillsIT {
   @SuppressWarnings("try") // a consumer runs while the block does
   private void checkThatAllArrives(Path database) {
     try (Bowline bowline = Patience.connect(address);
-        var consumer = bowline.consumer(topic, "all").start(this::recordArrival);
+        var _ = bowline.consumer(topic, "all").start(this::recordArrival);
         DurableProducer last =
             DurableProducer.at(database, "shop").open(() -> Patience.connect(address))) {
       Patience.until("nothing waits", () -> last.pending().rows() == 0);

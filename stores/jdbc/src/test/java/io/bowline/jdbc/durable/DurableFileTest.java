@@ -247,11 +247,11 @@ final class DurableFileTest {
     H2FileDataSource opened = new H2FileDataSource(database, H2FileDataSource.DRIVER_CLASS_NAME);
     opened.getConnection().close();
     file.beforeWrite =
-        (position, bytes) -> {
+        (_, _) -> {
           throw new IOException(NO_SPACE);
         };
     opened.close();
-    file.beforeWrite = (position, bytes) -> {};
+    file.beforeWrite = (_, _) -> {};
     checkThatExactlyTheAcceptedArrive();
   }
 
@@ -262,7 +262,7 @@ final class DurableFileTest {
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 3 * MIB);
       file.beforeWrite =
-          (position, bytes) -> {
+          (_, _) -> {
             if (full.get() || (mayCompact.get() && ObservedFile.isCompacting())) {
               full.set(true);
               throw new IOException(NO_SPACE);
@@ -280,7 +280,7 @@ final class DurableFileTest {
             assertThrows(JdbcStoreException.class, () -> sendWithNewKey(producer)).toString();
         assertTrue(reported.contains(NO_SPACE), reported);
       }
-      file.beforeWrite = (position, bytes) -> {};
+      file.beforeWrite = (_, _) -> {};
       sendWithNewKey(producer);
     }
     checkThatExactlyTheAcceptedArrive();
@@ -319,7 +319,7 @@ final class DurableFileTest {
     Path killed = database.resolveSibling("killed");
     for (int round = 0; round < 8; round++) {
       List<String> atClose;
-      file.beforeWrite = (position, bytes) -> {};
+      file.beforeWrite = (_, _) -> {};
       try (DurableProducer producer = openInOutage()) {
         for (int i = 0; i < 30 + round; i++) {
           sendWithNewKey(producer);
@@ -331,7 +331,7 @@ final class DurableFileTest {
       List<String> atOpen = recordLossesOfCrashes();
       try (DurableProducer producer = openInOutage()) {
         sendWithNewKey(producer);
-        file.beforeWrite = (position, bytes) -> {};
+        file.beforeWrite = (_, _) -> {};
       }
       assertEquals(List.of(), atClose);
       assertEquals(List.of(), atOpen);
@@ -427,7 +427,7 @@ final class DurableFileTest {
     CompletableFuture<Boolean> writing = new CompletableFuture<>();
     CompletableFuture<Boolean> allWait = new CompletableFuture<>();
     file.beforeWrite =
-        (position, bytes) -> {
+        (_, _) -> {
           writing.complete(true);
           allWait.join();
           beforeEachWrite.run();
@@ -558,7 +558,7 @@ final class DurableFileTest {
   /** From now on, records each write and each fsync. A write at position 0 is the header. */
   private List<String> recordWritesAndForces() {
     List<String> calls = new CopyOnWriteArrayList<>();
-    file.beforeWrite = (position, bytes) -> calls.add(position == 0 ? "header" : "write");
+    file.beforeWrite = (position, _) -> calls.add(position == 0 ? "header" : "write");
     file.insteadOfForce = () -> calls.add("force");
     return calls;
   }

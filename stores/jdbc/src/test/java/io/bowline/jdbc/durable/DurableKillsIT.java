@@ -101,7 +101,7 @@ final class DurableKillsIT {
   private void noteArrival(Received message) {
     int number = Integer.parseInt(message.text().replace("x", ""));
     if (arrived.add(number)) {
-      firsts.computeIfAbsent(message.key().orElseThrow(), first -> new ArrayList<>()).add(number);
+      firsts.computeIfAbsent(message.key().orElseThrow(), _ -> new ArrayList<>()).add(number);
     }
   }
 
@@ -114,7 +114,7 @@ final class DurableKillsIT {
   @SuppressWarnings("try") // a consumer runs while the block does
   private void checkThatAllArrives() throws Exception {
     try (Bowline bowline = connect();
-        var consumer = bowline.consumer(topic, "all").start(this::noteArrival);
+        var _ = bowline.consumer(topic, "all").start(this::noteArrival);
         DurableProducer last = DurableProducer.at(file(), "shop").open(this::connect)) {
       Patience.until("all arrived", () -> arrived.containsAll(stored), this::missing);
       Patience.until("nothing waits", () -> last.pending().rows() == 0);

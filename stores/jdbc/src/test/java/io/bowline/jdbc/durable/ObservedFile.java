@@ -30,8 +30,8 @@ final class ObservedFile implements AutoCloseable {
   }
 
   final Path path;
-  volatile WriteListener beforeWrite = (position, bytes) -> {};
-  volatile LongConsumer beforeTruncate = size -> {};
+  volatile WriteListener beforeWrite = (_, _) -> {};
+  volatile LongConsumer beforeTruncate = _ -> {};
   volatile @Nullable SimulatedForce insteadOfForce;
 
   /** Saves two thread switches for each read, in a test that interrupts no thread. */

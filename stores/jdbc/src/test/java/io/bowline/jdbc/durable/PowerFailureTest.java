@@ -235,7 +235,7 @@ final class PowerFailureTest {
         phase = Phase.FORGETTING;
         sendNext(producer, FORGOTTEN, FORGOTTEN);
         Patience.until("the key is forgotten", () -> !hasCounter(producer, FORGOTTEN));
-        broker.failMatching(message -> false);
+        broker.failMatching(_ -> false);
         broker.limitMessages(1); // parks the keys, so that closing has messages to move
         send(producer, threads, 16 / threads);
         phase = Phase.CLOSING;
@@ -274,7 +274,7 @@ final class PowerFailureTest {
                 arrived, message.key(), keyNumber(message), message.messageId(), message.body());
           }
         }
-        broker.lose(topic, message -> true); // a named broker stays in memory
+        broker.lose(topic, _ -> true); // a named broker stays in memory
       }
       assertReached(accepted, arrived, "messages");
     }

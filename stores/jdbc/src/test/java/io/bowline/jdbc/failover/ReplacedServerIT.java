@@ -118,7 +118,7 @@ final class ReplacedServerIT {
             try {
               handler.handle(message);
               return true;
-            } catch (Exception notYet) {
+            } catch (Exception _) {
               return false;
             }
           });
@@ -137,7 +137,7 @@ final class ReplacedServerIT {
         () -> {
           try {
             return !outbox.inTransaction(append).isEmpty();
-          } catch (Exception notYet) {
+          } catch (Exception _) {
             return false;
           }
         });

@@ -190,7 +190,7 @@ final class ServerChangeIT {
       List<String> ids = List.of("first", "second", "third");
       ids.subList(0, sentAtOnce).forEach(send);
       BatchHandler handler =
-          inbox.batchHandler((fresh, sql) -> fresh.forEach(one -> effects.add(one.text())));
+          inbox.batchHandler((fresh, _) -> fresh.forEach(one -> effects.add(one.text())));
       ReliableConsumer consumer =
           bowline
               .consumer("orders", group)

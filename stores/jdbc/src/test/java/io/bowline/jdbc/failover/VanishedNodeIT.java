@@ -80,7 +80,7 @@ final class VanishedNodeIT {
     lost.beat("lost", Duration.ofMillis(1)); // the first renewal also checks the rights
     lost.take("lost", lost.lanes(), Duration.ofMillis(1));
     List<LaneLease> taken = new ArrayList<>();
-    source.beforeCommit.set(connection ->
+    source.beforeCommit.set(_ ->
         Patience.until(
             "the other relay has all lanes",
             () -> {
@@ -102,14 +102,14 @@ final class VanishedNodeIT {
       use(
           store,
           kind.pooled(),
-          connection -> cuts.add(new Cut(store, statements.incrementAndGet())));
+          _ -> cuts.add(new Cut(store, statements.incrementAndGet())));
     }
     int planned = cuts.size();
     AtomicInteger ended = new AtomicInteger();
     ConcurrentTaskRunner.callAll(
         NODES_AT_ONCE,
         Patience.limit().multipliedBy(10),
-        node -> {
+        _ -> {
           DataSource own = kind.empty(); // so that no node waits for another before its turn
           JdbcSchema.of(own).create();
           for (Cut cut = cuts.poll(); cut != null; cut = cuts.poll()) {

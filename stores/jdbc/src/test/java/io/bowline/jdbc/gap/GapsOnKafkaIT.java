@@ -128,13 +128,13 @@ final class GapsOnKafkaIT {
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
   void recordsDeletedWhileNoMemberRunsAreNamedByTheNext() throws Exception {
-    try (ReliableConsumer first = start()) {
+    try (var _ = start()) {
       send(5);
       Patience.until("all are acknowledged", () -> handled.size() == 5 && notAcknowledged() == 0);
     }
     send(3);
     deleteRecords();
-    try (ReliableConsumer second = start()) {
+    try (var _ = start()) {
       send(4);
       Patience.until("the gap is named", () -> gaps.stream().anyMatch(GapsOnKafkaIT::isNumbered));
     }

@@ -70,7 +70,7 @@ final class InboxGapStoreIT {
   private ReliableConsumer start(ConsumerBuilder member, DataSource database) {
     JdbcInbox inbox = JdbcInbox.in(database, group).open();
     inboxes.add(inbox);
-    return member.start(inbox.handler((order, connection) -> handled.add(order.text())));
+    return member.start(inbox.handler((order, _) -> handled.add(order.text())));
   }
 
   private void send() {

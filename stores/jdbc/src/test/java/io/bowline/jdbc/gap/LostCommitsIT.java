@@ -88,7 +88,7 @@ final class LostCommitsIT {
         Proxy.newProxyInstance(
             loader,
             new Class<?>[] {DataSource.class},
-            (source, getter, none) -> {
+            (_, getter, none) -> {
               Object real = getter.invoke(database, none);
               if (!(real instanceof Connection)) {
                 return real;
@@ -97,7 +97,7 @@ final class LostCommitsIT {
               return Proxy.newProxyInstance(
                   loader,
                   new Class<?>[] {Connection.class},
-                  (connection, method, values) -> {
+                  (_, method, values) -> {
                     Object result;
                     try {
                       result = method.invoke(real, values);
@@ -294,7 +294,7 @@ final class LostCommitsIT {
     consumer.close();
     send("anna", "lost");
     broker.lose("orders", message -> message.body().length == "lost".length());
-    consumer = bowline.consumer("orders", group).gapStore(store).start(message -> {});
+    consumer = bowline.consumer("orders", group).gapStore(store).start(_ -> {});
     process(2);
     Patience.until(
         "it is reported",

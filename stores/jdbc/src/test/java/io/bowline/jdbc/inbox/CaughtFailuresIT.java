@@ -144,7 +144,7 @@ final class CaughtFailuresIT {
     assertTrue(said.contains("savepoint") && said.contains("on conflict"), said);
     assertEquals(0, fixture.effects("m"));
     assertEquals(0, fixture.paid("user-8"));
-    between(connection -> {});
+    between(_ -> {});
     assertAppliedOnce();
   }
 
@@ -272,7 +272,7 @@ final class CaughtFailuresIT {
       between(once(losing));
     } catch (SQLException notRepeated) {
       assertEquals(0, fixture.paid("user-8"), notRepeated::toString);
-      between(connection -> {});
+      between(_ -> {});
     }
     assertAppliedOnce();
   }

@@ -57,7 +57,7 @@ final class DerivedIdsIT {
             .remembers(JdbcInboxBuilder.DEFAULT_REMEMBERS)
             .purgeByHand()
             .open();
-    handler = inbox.handler((message, connection) -> applied.add(message.id()));
+    handler = inbox.handler((message, _) -> applied.add(message.id()));
   }
 
   @AfterEach
@@ -131,7 +131,7 @@ final class DerivedIdsIT {
         IntStream.of(0, 1, 0, 2, 1).mapToObj(at -> fixture.message(ids.get(at))).toList();
     for (int round = 0; round < 2; round++) {
       inbox
-          .batchHandler((fresh, connection) -> fresh.forEach(one -> applied.add(one.id())))
+          .batchHandler((fresh, _) -> fresh.forEach(one -> applied.add(one.id())))
           .handle(batch);
     }
     assertEquals(ids, applied);

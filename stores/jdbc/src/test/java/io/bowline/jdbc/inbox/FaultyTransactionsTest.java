@@ -47,7 +47,7 @@ final class FaultyTransactionsTest {
   }
 
   private ManagedTransactions manager(Defect defect) {
-    return (Duration silence, ManagedTransactions.Work work) -> {
+    return (Duration _, ManagedTransactions.Work work) -> {
       if (defect == Defect.RUNS_NOTHING) {
         return;
       }
@@ -105,7 +105,7 @@ final class FaultyTransactionsTest {
   void aFailedCallIsUnprocessableIfSomebodyHasCommittedItsRow(boolean commits) throws Exception {
     String id = "order-" + UUID.randomUUID();
     InboxHandler failing =
-        (message, connection) -> {
+        (_, _) -> {
           if (commits) {
             Objects.requireNonNull(unguarded).commit();
           }

@@ -34,14 +34,14 @@ final class FormerIdsIT {
   @Test
   void anInboxAppliesEachOnceAlsoIfAnEarlierVersionHadItFirst() throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
-      assertEachIsAppliedOnce(inbox.handler((order, connection) -> handled.add(order.text())));
+      assertEachIsAppliedOnce(inbox.handler((order, _) -> handled.add(order.text())));
     }
   }
 
   @Test
   void aVersionGuardAppliesEachOnceAndRefusesNone() throws Exception {
     JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
-    assertEachIsAppliedOnce(guard.handler((order, connection) -> handled.add(order.text())));
+    assertEachIsAppliedOnce(guard.handler((order, _) -> handled.add(order.text())));
     assertEquals(2, guard.duplicates());
   }
 

@@ -110,7 +110,7 @@ final class HandlerSnapshotIT {
   @ValueSource(booleans = {false, true})
   void aBatchWithADuplicateStartsNoSnapshot(boolean managed) throws Exception {
     try (JdbcInbox inbox = openInbox(managed)) {
-      inbox.handler((message, connection) -> {}).handle(beans.message("old"));
+      inbox.handler((_, _) -> {}).handle(beans.message("old"));
       inbox
           .batchHandler((fresh, connection) -> readAfterOtherCommit(fresh.getFirst(), connection))
           .handle(List.of(beans.message("old"), beans.message("new")));
@@ -180,7 +180,7 @@ final class HandlerSnapshotIT {
           }
         };
     guard
-        .handler((message, connection) -> CompletableFuture.runAsync(otherKeys).join())
+        .handler((_, _) -> CompletableFuture.runAsync(otherKeys).join())
         .handle(keys.message("slow", 1, first));
     assertEquals(20, beans.paid("user-7"));
   }

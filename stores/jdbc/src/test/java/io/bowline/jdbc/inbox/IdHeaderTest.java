@@ -64,11 +64,11 @@ final class IdHeaderTest {
       producer.send(message).join();
     }
     switch (memory) {
-      case INBOX -> consumer.start(inbox.handler((message, connection) -> handler.handle(message)));
+      case INBOX -> consumer.start(inbox.handler((message, _) -> handler.handle(message)));
       case BATCHES ->
           consumer.startBatches(
               10,
-              inbox.batchHandler((batch, connection) -> {
+              inbox.batchHandler((batch, _) -> {
                 for (var message : batch) {
                   handler.handle(message);
                 }
@@ -132,7 +132,7 @@ final class IdHeaderTest {
 
   @Test
   void theSettingIsRefusedWithoutAStore() {
-    Exception refused = assertThrows(IllegalStateException.class, () -> consumer.start(any -> {}));
+    Exception refused = assertThrows(IllegalStateException.class, () -> consumer.start(_ -> {}));
 
     assertTrue(refused.toString().contains("idHeader"), refused::toString);
   }

@@ -52,7 +52,7 @@ final class InboxBatchesIT {
     fixture = new InboxFixture(kind.pooled());
     DataSource watched = watched(DataSource.class, fixture.database);
     inbox = JdbcInbox.in(watched, "billing-" + UUID.randomUUID()).purgeByHand().open();
-    handler = inbox.batchHandler((fresh, connection) -> fresh.forEach(m -> applied.add(m.id())));
+    handler = inbox.batchHandler((fresh, _) -> fresh.forEach(m -> applied.add(m.id())));
   }
 
   /**
@@ -63,7 +63,7 @@ final class InboxBatchesIT {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {type},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               Object result;
               try {
                 result = method.invoke(target, arguments);
@@ -125,7 +125,7 @@ final class InboxBatchesIT {
   /** A repeated transaction would otherwise miss what the first one has removed. */
   @Test
   void theHandlerCannotChangeTheListOfItsCaller() {
-    BatchHandler removing = inbox.batchHandler((fresh, connection) -> fresh.removeFirst());
+    BatchHandler removing = inbox.batchHandler((fresh, _) -> fresh.removeFirst());
     List<Received> batch = new ArrayList<>(messages(ids(0, 3)));
     assertThrows(UnsupportedOperationException.class, () -> removing.handle(batch));
   }
@@ -133,7 +133,7 @@ final class InboxBatchesIT {
   @Test
   void aFailedBatchLeavesNoRow() throws Exception {
     BatchHandler failing =
-        inbox.batchHandler((fresh, connection) -> {
+        inbox.batchHandler((_, _) -> {
           throw new IllegalStateException("made by the test");
         });
     assertThrows(IllegalStateException.class, () -> failing.handle(messages(ids(0, 9))));
@@ -191,7 +191,7 @@ final class InboxBatchesIT {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (Connection watch = fixture.database.getConnection()) {
       BatchHandler failing =
-          inbox.batchHandler((fresh, connection) -> {
+          inbox.batchHandler((_, _) -> {
             waiters.add(threads.submit(waiter));
             waiters.add(threads.submit(waiter));
             if (kind != TestDatabases.H2) { // which shows no wait for an insert

@@ -95,7 +95,7 @@ final class InboxCloudEventsTest {
 
   private List<Received> applied(Received... batch) throws Exception {
     List<Received> seen = new ArrayList<>();
-    inbox.batchHandler((messages, connection) -> seen.addAll(messages)).handle(List.of(batch));
+    inbox.batchHandler((messages, _) -> seen.addAll(messages)).handle(List.of(batch));
     return seen;
   }
 

@@ -67,7 +67,7 @@ final class InboxCommitTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (same, method, arguments) -> {
+            (_, method, arguments) -> {
               try {
                 return calls.invoke(method, arguments);
               } catch (InvocationTargetException thrown) {
@@ -146,7 +146,7 @@ final class InboxCommitTest {
         .processOnce(
             List.of(message),
             new InboxRows("billing"),
-            (fresh, connection) -> {
+            (_, connection) -> {
               calls++;
               fixture.deduct(message, connection);
               afterTheEffect.handle(message, connection);
@@ -157,7 +157,7 @@ final class InboxCommitTest {
   private void handleUntilAcknowledged(InboxHandler afterTheEffect) throws Exception {
     try {
       handle(Patience.limit(), afterTheEffect);
-    } catch (Postponed | SQLException later) {
+    } catch (Postponed | SQLException _) {
       handle(Patience.limit(), afterTheEffect);
     }
   }
@@ -165,7 +165,7 @@ final class InboxCommitTest {
   private void handleBeyondTheTimeout() throws Exception {
     handle(
         SHORT,
-        (message, connection) -> {
+        (_, _) -> {
           long end = System.nanoTime() + SHORT.toNanos();
           Patience.until("the timeout is over", () -> System.nanoTime() - end > 0);
         });
@@ -174,7 +174,7 @@ final class InboxCommitTest {
   @Test
   void aLostCommitIsRepeated() throws Exception {
     nextCommit = NextCommit.IS_LOST;
-    handleUntilAcknowledged((message, connection) -> {});
+    handleUntilAcknowledged((_, _) -> {});
     assertEquals(2, calls);
     assertEquals(1, fixture.effects("m1"));
   }
@@ -182,14 +182,14 @@ final class InboxCommitTest {
   @Test
   void aCommitWithoutAnAnswerTakesEffectOnce() throws Exception {
     nextCommit = NextCommit.IS_NOT_ANSWERED;
-    handleUntilAcknowledged((message, connection) -> {});
+    handleUntilAcknowledged((_, _) -> {});
     assertEquals(1, calls);
     assertEquals(1, fixture.effects("m1"));
   }
 
   @Test
   void aTransactionThatWasRolledBackUnnoticedIsRepeated() throws Exception {
-    handleUntilAcknowledged((message, connection) -> {
+    handleUntilAcknowledged((_, connection) -> {
       if (calls == 1) {
         if (!managed) { // only a manager's connection can be used unobserved
           assertThrows(SQLException.class, () -> connection.prepareStatement("no SQL"));
@@ -205,14 +205,14 @@ final class InboxCommitTest {
   @Test
   void aDeadlockWhileTheMessageIsRecordedIsRepeated() throws Exception {
     refused = "into bowline_inbox";
-    handleUntilAcknowledged((message, connection) -> {});
+    handleUntilAcknowledged((_, _) -> {});
     assertNull(refused);
     assertEquals(1, fixture.effects("m1"));
   }
 
   @Test
   void aDeadlockThatTheHandlerHidesIsRepeated() throws Exception {
-    handleUntilAcknowledged((message, connection) -> {
+    handleUntilAcknowledged((_, connection) -> {
       if (calls == 1) {
         refused = "update";
         assertThrows(SQLException.class, () -> fixture.pay("user-8", connection));

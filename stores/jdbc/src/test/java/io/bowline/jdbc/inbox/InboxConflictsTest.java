@@ -31,11 +31,11 @@ final class InboxConflictsTest {
   private static final Duration SHORT = Duration.ofMillis(1);
 
   private final InboxHandler stale =
-      (message, connection) -> {
+      (_, _) -> {
         throw new OptimisticLockingFailureException("a stale version");
       };
   private final InboxHandler deadlock =
-      (message, connection) -> {
+      (_, connection) -> {
         try (Statement statement = connection.createStatement()) {
           statement.execute("call signal('40001', 'a deadlock')");
         } catch (SQLException aborted) {

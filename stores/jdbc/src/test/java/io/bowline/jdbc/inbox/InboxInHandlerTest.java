@@ -58,7 +58,7 @@ class InboxInHandlerTest {
 
   @Test
   void anInterceptedInboxRefusesASecondGroup() {
-    Handler handler = inbox().handler((message, connection) -> {});
+    Handler handler = inbox().handler((_, _) -> {});
     bowline.consumer("orders", "billing").intercept(HandlerInterceptor.mdc()).start(handler);
     var second = bowline.consumer("orders", "mailing").intercept(HandlerInterceptor.mdc());
     assertThrows(IllegalStateException.class, () -> second.start(handler));
@@ -68,7 +68,7 @@ class InboxInHandlerTest {
   void aSecondGroupKeepsItsMessagesIfALambdaHidesTheSharedInbox() {
     JdbcInbox inbox = inbox();
     Handler hiding =
-        message -> inbox.handler((same, connection) -> seen.add(same.id())).handle(message);
+        message -> inbox.handler((same, _) -> seen.add(same.id())).handle(message);
     ReliableConsumer first = bowline.consumer("orders", "billing").start(hiding);
     sendAndAwait(1);
     ReliableConsumer second = bowline.consumer("orders", "mailing").start(hiding);
@@ -87,7 +87,7 @@ class InboxInHandlerTest {
   void aSecondGroupKeepsItsBatchesIfALambdaHidesTheSharedInbox() {
     JdbcInbox inbox = inbox();
     BatchHandler hiding =
-        batch -> inbox.batchHandler((same, connection) -> seen.add(same.getFirst().id())).handle(batch);
+        batch -> inbox.batchHandler((same, _) -> seen.add(same.getFirst().id())).handle(batch);
     bowline.consumer("orders", "billing").startBatches(10, hiding);
     sendAndAwait(1);
     ReliableConsumer second = bowline.consumer("orders", "mailing").startBatches(10, hiding);
@@ -132,7 +132,7 @@ class InboxInHandlerTest {
       mirror.admin().ensure(TopicSpec.of("orders").lanes(1));
       var here = bowline.producer("billing").open();
       InboxHandler putsOff =
-          (message, connection) -> {
+          (message, _) -> {
             if (message.id().equals("first")) {
               Message copy = Message.copyOf(message, "orders");
               assertThrows(

@@ -85,7 +85,7 @@ final class InboxLedgerIT {
     appendAndRelay("a", "b", "c");
     bowline.producer("trade").open().send(Message.to("orders").id("direct").key("k")).join();
 
-    consumer().startBatches(10, inbox.batchHandler((messages, connection) -> {}));
+    consumer().startBatches(10, inbox.batchHandler((_, _) -> {}));
 
     Patience.until("all are applied", () -> count("bowline_inbox") == 4);
     assertEquals(3, countRowsThatNameTheirAppend());
@@ -98,7 +98,7 @@ final class InboxLedgerIT {
     AtomicBoolean fails = new AtomicBoolean(true);
     consumer()
         .start(
-            inbox.handler((message, connection) -> {
+            inbox.handler((_, _) -> {
               if (fails.getAndSet(false)) {
                 throw new Unprocessable("no such account");
               }
@@ -120,7 +120,7 @@ final class InboxLedgerIT {
         consumer()
             .filter(message -> !message.id().startsWith("skip"))
             .start(
-                inbox.handler((message, connection) -> stamp.set(message.stamp().orElseThrow())));
+                inbox.handler((message, _) -> stamp.set(message.stamp().orElseThrow())));
     Patience.until(
         "all are finished", () -> bowline.admin().backlog("orders", "billing").messages() == 0);
     consumer.close();
@@ -135,7 +135,7 @@ final class InboxLedgerIT {
   @Test
   void anUpgradedGroupIsCompleteSinceItsOldestRowUntilThatIsPurged() throws Exception {
     appendAndRelay("a", "b");
-    var first = consumer().start(inbox.handler((message, connection) -> {}));
+    var first = consumer().start(inbox.handler((_, _) -> {}));
     Patience.until(
         "all are recorded", () -> count("bowline_inbox") == 2 && count("bowline_inbox_group") == 1);
     first.close();
@@ -149,7 +149,7 @@ final class InboxLedgerIT {
             t.update("update bowline_inbox set done_at = 1000 where message_id = 'a'")
                 + t.update("delete from bowline_inbox_group"));
 
-    consumer().start(inbox.handler((message, connection) -> {}));
+    consumer().start(inbox.handler((_, _) -> {}));
     Patience.until("the group is recorded", () -> count("bowline_inbox_group") == 1);
     assertEquals(
         new InboxGroupRows.RecordedGroup("orders", "billing", "billing", "orders.dead", 1_000),

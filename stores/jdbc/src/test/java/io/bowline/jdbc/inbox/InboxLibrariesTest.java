@@ -46,10 +46,10 @@ final class InboxLibrariesTest {
   void jooqWorksWithoutATransactionOfItsOwn() throws Exception {
     assertRefused(
         "without transaction()",
-        (message, connection) ->
+        (_, connection) ->
             DSL.using(connection).transaction(inner -> inner.dsl().execute(INSERT)));
 
-    assertTakesEffectOnce((message, connection) -> DSL.using(connection).execute(INSERT));
+    assertTakesEffectOnce((_, connection) -> DSL.using(connection).execute(INSERT));
   }
 
   @Test
@@ -68,7 +68,7 @@ final class InboxLibrariesTest {
   void aRefusedStatementIsTheHandlersFailureEvenIfThePoolThenClosesTheConnection() {
     AtomicInteger calls = new AtomicInteger();
     InboxHandler handler =
-        (message, connection) -> {
+        (_, connection) -> {
           calls.incrementAndGet();
           try (Statement statement = connection.createStatement()) {
             statement.execute("call signal('0A000', 'This is not supported')");
@@ -88,7 +88,7 @@ final class InboxLibrariesTest {
         new Configuration(new Environment("inbox", transactions, fixture.database));
     configuration.addMapper(Payments.class);
     SqlSessionFactory sessions = new SqlSessionFactoryBuilder().build(configuration);
-    return (message, connection) -> {
+    return (_, connection) -> {
       try (SqlSession session = sessions.openSession(connection)) {
         session.getMapper(Payments.class).add();
         session.commit();

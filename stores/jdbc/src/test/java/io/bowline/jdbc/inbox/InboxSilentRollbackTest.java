@@ -36,7 +36,7 @@ final class InboxSilentRollbackTest {
         markedForRollback = false;
         try {
           work.in(connection);
-        } catch (ArithmeticException swallowed) {
+        } catch (ArithmeticException _) {
           markedForRollback = true;
         }
         if (markedForRollback) {
@@ -66,7 +66,7 @@ final class InboxSilentRollbackTest {
   @Test
   void aFailureThatTheManagerSwallowsStillFailsTheCall() {
     Handler failing =
-        inbox.handler((message, connection) -> {
+        inbox.handler((_, _) -> {
           throw new ArithmeticException("planned");
         });
     assertThrows(ArithmeticException.class, () -> failing.handle(fixture.message("m1")));

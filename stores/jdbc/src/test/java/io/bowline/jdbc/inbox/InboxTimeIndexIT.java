@@ -82,7 +82,7 @@ final class InboxTimeIndexIT {
 
   private int deliverAsBatch() throws Exception {
     inbox
-        .batchHandler((messages, connection) -> fixture.pay("user-7", connection))
+        .batchHandler((_, connection) -> fixture.pay("user-7", connection))
         .handle(IDS.stream().map(fixture::message).toList());
     return fixture.paid("user-7");
   }

@@ -174,7 +174,7 @@ final class JdbcInboxFaultsIT {
     try {
       handler.handle(fixture.message("m"));
       return true;
-    } catch (Postponed notYet) {
+    } catch (Postponed _) {
       return false;
     }
   }
@@ -196,7 +196,7 @@ final class JdbcInboxFaultsIT {
   private boolean cross(JdbcInbox inbox, String id, String first, String second) throws Exception {
     AtomicBoolean again = new AtomicBoolean();
     inbox
-        .handler((message, connection) -> {
+        .handler((_, connection) -> {
           calls.incrementAndGet();
           fixture.pay(first, connection);
           if (!again.getAndSet(true)) {

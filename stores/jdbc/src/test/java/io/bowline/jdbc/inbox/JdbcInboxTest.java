@@ -115,7 +115,7 @@ final class JdbcInboxTest {
   void aMessageThatIsTwiceInABatchIsHandledOnce() throws Exception {
     List<String> seen = new ArrayList<>();
     inbox
-        .batchHandler((messages, connection) -> messages.forEach(one -> seen.add(one.id())))
+        .batchHandler((messages, _) -> messages.forEach(one -> seen.add(one.id())))
         .handle(messages("a", "b", "a"));
     assertEquals(List.of("a", "b"), seen);
   }
@@ -152,7 +152,7 @@ final class JdbcInboxTest {
     try (JdbcInbox away =
         JdbcInbox.in(new UrlDataSource("jdbc:h2:tcp://127.0.0.1:1/x;PASSWORD=secret"), "g")
             .open()) {
-      Handler handler = away.handler((message, connection) -> calls.incrementAndGet());
+      Handler handler = away.handler((_, _) -> calls.incrementAndGet());
       Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
       assertEquals(0, calls.get());
@@ -212,9 +212,9 @@ final class JdbcInboxTest {
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
     JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
     int old = ExpiredRowSweeper.DEFAULT_PAGE_SIZE + 5;
-    BatchHandler many = inbox.batchHandler((messages, connection) -> {});
+    BatchHandler many = inbox.batchHandler((_, _) -> {});
     many.handle(messages(ids(old)));
-    shipping.handler((message, connection) -> {}).handle(fixture.message("m"));
+    shipping.handler((_, _) -> {}).handle(fixture.message("m"));
     age(15 * 24 + 1);
     deducting().handle(fixture.message("new"));
     assertEquals(0, shipping.purge());
@@ -306,7 +306,7 @@ final class JdbcInboxTest {
     deducting().handle(fixture.message("m"));
     try (JdbcInbox purging =
         JdbcInbox.in(fixture.database, "of-a-test").purgeEvery(Duration.ofMillis(5)).open()) {
-      purging.handler((message, connection) -> {}).handle(fixture.message("m"));
+      purging.handler((_, _) -> {}).handle(fixture.message("m"));
       fixture.sql("update bowline_inbox set done_at = 0 where group_name = 'of-a-test'");
       Patience.until("the row is purged", TestDatabases.holds(() -> fixture.remembered() == 1));
     }
@@ -335,7 +335,7 @@ final class JdbcInboxTest {
   void aConsumerKnowsHowLongItRemembers() {
     JdbcInbox week =
         JdbcInbox.in(fixture.database, "g").remembers(Duration.ofDays(7)).purgeByHand().open();
-    for (Object handler : List.of(week.handler((m, c) -> {}), week.batchHandler((m, c) -> {}))) {
+    for (Object handler : List.of(week.handler((_, _) -> {}), week.batchHandler((_, _) -> {}))) {
       Remembers memory = assertInstanceOf(Remembers.class, handler);
       assertEquals(Duration.ofDays(7), memory.remembers());
       assertEquals("The inbox in table bowline_inbox", memory.memory());

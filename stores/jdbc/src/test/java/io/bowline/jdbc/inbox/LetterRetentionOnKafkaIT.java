@@ -43,7 +43,7 @@ final class LetterRetentionOnKafkaIT {
                 .consumer(topic, topic)
                 .deadLetters(dead)
                 .start(
-                    inbox.handler((order, connection) -> {
+                    inbox.handler((_, _) -> {
                       throw new Unprocessable("no account");
                     }))) {
       var producer = bowline.producer("shop").open();

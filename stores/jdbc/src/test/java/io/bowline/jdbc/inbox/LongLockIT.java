@@ -68,7 +68,7 @@ final class LongLockIT {
         JdbcInbox inbox = openImpatientInbox(new SingleConnectionDataSource(session, true))) {
       execute(session, usersSetting);
       Handler handler =
-          inbox.handler((message, connection) -> execute(connection, "update stock set n = n + 1"));
+          inbox.handler((_, connection) -> execute(connection, "update stock set n = n + 1"));
       try (Connection migration = fixture.database.getConnection()) {
         migration.setAutoCommit(false);
         execute(migration, lock);
@@ -85,7 +85,7 @@ final class LongLockIT {
     try {
       handler.handle(fixture.message("m1"));
       return true;
-    } catch (Postponed lockNotYetReleased) {
+    } catch (Postponed _) {
       return false;
     }
   }
@@ -96,7 +96,7 @@ final class LongLockIT {
     InboxFixture fixture = new InboxFixture(TestDatabases.POSTGRESQL.empty());
     String slow = "select pg_sleep(600) as " + fixture.table;
     try (JdbcInbox inbox = openImpatientInbox(fixture.database)) {
-      Handler handler = inbox.handler((message, connection) -> execute(connection, slow));
+      Handler handler = inbox.handler((_, connection) -> execute(connection, slow));
 
       assertThrows(SQLException.class, () -> handler.handle(fixture.message("m1")));
     }
@@ -155,7 +155,7 @@ final class LongLockIT {
       execute(session, setLimits);
 
       inbox
-          .handler((message, connection) -> seen.add(query(connection, selectLimits)))
+          .handler((_, connection) -> seen.add(query(connection, selectLimits)))
           .handle(fixture.message("m1"));
 
       seen.add(query(session, selectLimits));

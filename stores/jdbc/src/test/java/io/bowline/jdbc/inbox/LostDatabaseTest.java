@@ -35,12 +35,12 @@ class LostDatabaseTest {
     return JdbcInbox.in(source, "billing")
         .purgeByHand()
         .open()
-        .handler((message, connection) -> handled.add(member));
+        .handler((_, _) -> handled.add(member));
   }
 
   private DataSource behindFirewall() {
     InvocationHandler calls =
-        (proxy, method, values) -> {
+        (_, method, values) -> {
           if (cutOff && method.getName().equals("getConnection")) {
             throw new SQLException("No route to host", "08001");
           }

@@ -49,7 +49,7 @@ final class OutboxInHandlerTest {
 
   /** Joins the transaction of the calling thread, as the manager of a framework does. */
   private final ManagedTransactions manager =
-      (silence, work) -> {
+      (_, work) -> {
         if (MANAGED_CONNECTION.get() != null) {
           work.in(MANAGED_CONNECTION.get());
           return;
@@ -89,7 +89,7 @@ final class OutboxInHandlerTest {
   }
 
   private static InboxHandler sendingByInTransaction(JdbcOutbox outbox) {
-    return (message, connection) -> outbox.inTransaction(own -> outbox.append(own, INVOICE));
+    return (_, _) -> outbox.inTransaction(own -> outbox.append(own, INVOICE));
   }
 
   /** Handles one order, whose first call fails after its work, and counts what was appended. */
@@ -131,7 +131,7 @@ final class OutboxInHandlerTest {
           throw new ArithmeticException("no price");
         };
     InboxHandler work =
-        (order, connection) -> {
+        (_, connection) -> {
           outbox.append(connection, INVOICE);
           assertThrows(ArithmeticException.class, () -> outbox.inTransaction(failing));
         };
@@ -161,13 +161,13 @@ final class OutboxInHandlerTest {
 
   @Test
   void anAppendOnTheConnectionOfTheHandlerIsNotReported() throws Exception {
-    InboxHandler work = (message, connection) -> outbox.append(connection, INVOICE);
+    InboxHandler work = (_, connection) -> outbox.append(connection, INVOICE);
     assertEquals(0, countWarnings(inbox.open().handler(work)));
   }
 
   @Test
   void aHandlerWithoutAnInboxIsNotReported() throws Exception {
     assertEquals(
-        0, countWarnings(message -> outbox.inTransaction(own -> outbox.append(own, INVOICE))));
+        0, countWarnings(_ -> outbox.inTransaction(own -> outbox.append(own, INVOICE))));
   }
 }

@@ -64,7 +64,7 @@ final class PlainRecordsOnKafkaIT {
     try (ReliableConsumer consumer =
         bowline
             .consumer(topic, "reader-" + UUID.randomUUID())
-            .start(inbox.handler((message, connection) -> applied.add(message.text())))) {
+            .start(inbox.handler((message, _) -> applied.add(message.text())))) {
       Patience.until(
           deliveries + " deliveries to " + consumer.group(),
           () -> applied.size() + inbox.duplicates() >= deliveries);

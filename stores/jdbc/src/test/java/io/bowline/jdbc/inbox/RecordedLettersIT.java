@@ -79,7 +79,7 @@ final class RecordedLettersIT {
   private volatile boolean isFixed;
 
   private final InboxHandler bill =
-      (order, connection) -> {
+      (order, _) -> {
         if (order.text().startsWith("bad") && !isFixed) {
           throw new Unprocessable("no account");
         }
@@ -252,7 +252,7 @@ final class RecordedLettersIT {
   @Test
   void aLetterOfAGroupWithoutAnInboxNeedsNoDatabase() {
     member()
-        .start(order -> {
+        .start(_ -> {
           throw new Unprocessable("no account");
         });
     sendAndAwait(order("a", "bad"));
@@ -313,7 +313,7 @@ final class RecordedLettersIT {
         .backoff(SOON, SOON)
         .start(
             open(JdbcInbox.in(unreliable, group))
-                .handler((order, connection) -> {
+                .handler((_, _) -> {
                   isAway.set(calls.incrementAndGet() == 1);
                   throw new Unprocessable("no account");
                 }));
@@ -337,7 +337,7 @@ final class RecordedLettersIT {
         Received.of(
             new Received.Origin("orders", 0, "0", "a"), null, Map.of(), new byte[packet + 1]);
 
-    new InboxLetterLog(database, group, topic -> {}, (_, _) -> {}).record(large, "a", DEAD, false);
+    new InboxLetterLog(database, group, _ -> {}, (_, _) -> {}).record(large, "a", DEAD, false);
 
     assertEquals(Map.of("a", State.RECORDED), states());
     assertEquals(Optional.empty(), copyOf("a"));
@@ -351,7 +351,7 @@ final class RecordedLettersIT {
         .retryStore(JdbcRetryStore.in(database), Duration.ZERO)
         .start(
             inbox()
-                .handler((order, connection) -> {
+                .handler((_, _) -> {
                   throw new IllegalStateException("the ledger is closed");
                 }));
     AppendOrigin origin = new AppendOrigin("shop-1", 4711);
@@ -400,7 +400,7 @@ final class RecordedLettersIT {
         .shed(BacklogPolicy.above(1), order -> order.id().startsWith("later"), "parked")
         .start(
             inbox()
-                .handler((order, connection) -> {
+                .handler((order, _) -> {
                   if (order.id().equals("first")) { // keeps the backlog high
                     Patience.until("one is shed", () -> !broker.stored("parked").isEmpty());
                   }
@@ -426,7 +426,7 @@ final class RecordedLettersIT {
     service
         .consumer(DEAD, listener)
         .filter(letter -> !letter.id().equals("filtered"))
-        .start(open(JdbcInbox.in(database, listener)).handler((letter, connection) -> {}));
+        .start(open(JdbcInbox.in(database, listener)).handler((_, _) -> {}));
     member().start(inbox().handler(bill));
     sendAndAwait(order("a", "bad"), order("filtered", "bad"));
     Patience.until("the letters are read", () -> broker.unaccepted(DEAD, listener) == 0);

@@ -97,7 +97,7 @@ final class SelfCheckIT {
         closeLater(Bowline.at(broker.address()).metrics(meters).connect())
             .consumer("orders", "billing")
             .gapStore(JdbcGapStore.in(database))
-            .start(inbox.handler((message, connection) -> {}));
+            .start(inbox.handler((_, _) -> {}));
     Patience.until("the group is recorded", () -> count(database, "bowline_inbox_group") == 1);
     return new Replica(meters, consumer);
   }
@@ -193,7 +193,7 @@ final class SelfCheckIT {
             .consumer("orders", "billing")
             .gapStore(JdbcGapStore.in(database))
             .start(
-                inbox.handler((message, connection) -> {
+                inbox.handler((_, _) -> {
                   throw new Postponed("the tax service is away");
                 }));
     Patience.until(

@@ -49,7 +49,7 @@ final class SelfCheckInspectionsTest {
             bowline
                 .consumer("orders", groups.get(at))
                 .gapStore(JdbcGapStore.in(database))
-                .start(inboxes.get(at).handler((message, connection) -> {}));
+                .start(inboxes.get(at).handler((_, _) -> {}));
       }
       Patience.until(
           "each group was checked",

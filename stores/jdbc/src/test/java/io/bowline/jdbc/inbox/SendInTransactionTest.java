@@ -84,8 +84,8 @@ final class SendInTransactionTest {
 
   @Test
   void onlyAnExplicitSendSurvivesARollback() {
-    rollBackAfter(connection -> producer.send(INVOICE).join());
-    rollBackAfter(connection -> OutsideTransaction.send(() -> producer.send(INVOICE).join()));
+    rollBackAfter(_ -> producer.send(INVOICE).join());
+    rollBackAfter(_ -> OutsideTransaction.send(() -> producer.send(INVOICE).join()));
     producer.close();
     assertEquals(1, broker.stored("invoices").size());
   }
@@ -96,9 +96,9 @@ final class SendInTransactionTest {
     try (DurableProducer durable =
         DurableProducer.at(folder.resolve("sent"), "till")
             .open(() -> Bowline.connect(broker.address()))) {
-      rollBackAfter(connection -> durable.send(INVOICE));
+      rollBackAfter(_ -> durable.send(INVOICE));
       assertEquals(0, durable.pending().rows());
-      outbox.inTransaction(connection -> durable.send(INVOICE));
+      outbox.inTransaction(_ -> durable.send(INVOICE));
       assertEquals(1, durable.pending().rows());
       broker.start();
       Patience.until("it is sent", () -> broker.stored("invoices").size() == 1);
@@ -107,7 +107,7 @@ final class SendInTransactionTest {
 
   @Test
   void theRetryOfAHandlerSendsNothingTwice() {
-    handleOneOrder((order, connection) -> {
+    handleOneOrder((order, _) -> {
       producer.send(INVOICE).join();
       if (order.attempt() == 1) {
         throw new IllegalArgumentException("planned");
@@ -121,7 +121,7 @@ final class SendInTransactionTest {
   void aTransactionThatHoldsTooMuchFailsAndNamesTheOutbox() {
     Message large = INVOICE.body(new byte[3 << 20]);
     for (List<Message> all : List.of(nCopies(1_001, INVOICE), nCopies(6, large))) {
-      OutboxWork<?> work = connection -> producer.sendAll(all).join();
+      OutboxWork<?> work = _ -> producer.sendAll(all).join();
       String error =
           assertThrows(IllegalStateException.class, () -> outbox.inTransaction(work)).toString();
       assertTrue(error.matches(".*topic invoices.*outbox.*"), error);
@@ -163,7 +163,7 @@ final class SendInTransactionTest {
     List<String> ids = new ArrayList<>();
     try (Warnings log = new Warnings(UncommittedSends.class)) {
       outboxWithFailingCommits(1, "40001")
-          .inTransaction(connection -> {
+          .inTransaction(_ -> {
             ids.add(producer.send(INVOICE).join().messageId());
             return ids.add(producer.send(INVOICE).join().messageId());
           });
@@ -179,7 +179,7 @@ final class SendInTransactionTest {
     try (Warnings log = new Warnings(UncommittedSends.class)) {
       assertThrows(
           SQLException.class,
-          () -> failing.inTransaction(connection -> producer.send(INVOICE.id("late")).join()));
+          () -> failing.inTransaction(_ -> producer.send(INVOICE.id("late")).join()));
       assertEquals(1, log.count("late of invoices"));
     }
   }
@@ -187,7 +187,7 @@ final class SendInTransactionTest {
   @Test
   void anInboxDoesNotCommitBeforeAnExplicitSendIsConfirmed() {
     broker.limitMessages(50_000);
-    handleOneOrder((order, connection) -> {
+    handleOneOrder((order, _) -> {
       Message invoice = order.attempt() == 1 ? INVOICE.body(new byte[60_000]) : INVOICE;
       var _ = OutsideTransaction.send(() -> producer.send(invoice));
     });

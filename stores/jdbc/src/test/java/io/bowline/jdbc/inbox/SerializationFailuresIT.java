@@ -111,7 +111,7 @@ final class SerializationFailuresIT {
         (message, connection) -> {
           try {
             payAfterOtherTransaction(message, connection);
-          } catch (SQLException hidden) {
+          } catch (SQLException _) {
             throw new IllegalStateException("The payment failed");
           }
         };
@@ -140,7 +140,7 @@ final class SerializationFailuresIT {
             ? "do 'begin raise deadlock_detected; end'"
             : "signal sqlstate '40001' set mysql_errno = 1213";
     Throwable cause =
-        causeOfPostponement((message, connection) -> JdbcCalls.execute(connection, deadlock));
+        causeOfPostponement((_, connection) -> JdbcCalls.execute(connection, deadlock));
     assertEquals(
         postgres ? "40P01" : "40001", assertInstanceOf(SQLException.class, cause).getSQLState());
   }

@@ -47,7 +47,7 @@ final class SkippedCallsTest {
               .circuitBreaker(CircuitBreaker.after(3).backoff(HOUR, HOUR))
               .filter(message -> !message.text().equals("filtered"))
               .start(
-                  inbox.handler((message, connection) -> {
+                  inbox.handler((message, _) -> {
                     if (message.text().equals("new")) {
                       failures.incrementAndGet();
                       throw new IOException("the partner is down");

@@ -22,6 +22,6 @@ final class SwitchedSource {
         Proxy.newProxyInstance(
             SwitchedSource.class.getClassLoader(),
             new Class<?>[] {DataSource.class},
-            (proxy, method, args) -> method.invoke(to.get(), args));
+            (_, method, args) -> method.invoke(to.get(), args));
   }
 }

@@ -51,7 +51,7 @@ final class UnwritableDatabaseIT {
   private final ReliableProducer producer =
       bowline.producer("shop").keySequences(new InMemoryKeySequences()).open();
   private final AtomicInteger calls = new AtomicInteger();
-  private final InboxHandler counting = (message, connection) -> calls.incrementAndGet();
+  private final InboxHandler counting = (_, _) -> calls.incrementAndGet();
   private TestDatabases kind = TestDatabases.POSTGRESQL;
   private DataSource database;
   private ReliableConsumer consumer;
@@ -208,7 +208,7 @@ final class UnwritableDatabaseIT {
   @Test
   void aGapStoreThatCannotSavePages() throws SQLException {
     ConsumerBuilder builder = prepare();
-    consumer = builder.gapStore(JdbcGapStore.in(database)).start(any -> calls.incrementAndGet());
+    consumer = builder.gapStore(JdbcGapStore.in(database)).start(_ -> calls.incrementAndGet());
     send();
     Patience.until("it is acknowledged", () -> broker.unaccepted("orders", "billing") == 0);
     refuseInserts("bowline_gap_chain", "53100", 0);
@@ -278,7 +278,7 @@ final class UnwritableDatabaseIT {
     consumer =
         prepare()
             .start(
-                inbox((message, connection) -> {
+                inbox((_, _) -> {
                   throw new Postponed("The tax service is away");
                 }));
     refuseInserts("bowline_inbox", "53100", 0);
@@ -295,7 +295,7 @@ final class UnwritableDatabaseIT {
     consumer =
         prepare()
             .start(
-                inbox((message, connection) -> {
+                inbox((_, _) -> {
                   calls.incrementAndGet();
                   throw new Postponed("The tax service is away");
                 }));

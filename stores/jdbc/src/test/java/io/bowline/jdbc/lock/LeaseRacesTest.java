@@ -67,7 +67,7 @@ final class LeaseRacesTest {
 
   private static <T> T watched(Class<T> type, T real, Runnable other) {
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("prepareStatement")
               && arguments[0].toString().startsWith("update")) {
             other.run();

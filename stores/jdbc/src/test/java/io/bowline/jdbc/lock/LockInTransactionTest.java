@@ -47,7 +47,7 @@ final class LockInTransactionTest {
   @Test
   void anInboxKeepsItUntilTheCommitAndMayTakeItAgain() throws Exception {
     inbox
-        .handler((message, connection) -> {
+        .handler((_, _) -> {
           assertEquals(takeAndClose(), takeAndClose());
           assertFalse(isFree());
         })
@@ -63,7 +63,7 @@ final class LockInTransactionTest {
     assertThrows(
         IOException.class,
         () ->
-            outbox.inTransaction(connection -> {
+            outbox.inTransaction(_ -> {
               takeAndClose();
               assertFalse(isFree());
               throw new IOException("out of stock");

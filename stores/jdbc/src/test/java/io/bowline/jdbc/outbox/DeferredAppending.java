@@ -44,7 +44,7 @@ abstract class DeferredAppending {
         .query(
             "select message_id, key_number from bowline_outbox where outbox = ? and key_name = ?"
                 + " and lane = ? order by id",
-            (row, at) -> row.getString(1) + ":" + row.getLong(2),
+            (row, _) -> row.getString(1) + ":" + row.getLong(2),
             name,
             key,
             OutboxMessages.lane(message(key, "any")));

@@ -161,7 +161,7 @@ final class DeferredAppendsIT extends DeferredAppending {
 
   private static int countInserts(Connection connection) {
     return new JdbcTemplate(new SingleConnectionDataSource(connection, true))
-        .query("show session status like 'Com_insert'", (row, at) -> row.getInt(2))
+        .query("show session status like 'Com_insert'", (row, _) -> row.getInt(2))
         .getFirst();
   }
 

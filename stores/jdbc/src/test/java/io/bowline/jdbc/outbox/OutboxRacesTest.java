@@ -47,7 +47,7 @@ final class OutboxRacesTest {
               t -> t.update("update bowline_outbox_lane set free_at = 1 where outbox = ?", name));
       List<LaneLease> leases = new ArrayList<>();
       SteppedSource slow =
-          new SteppedSource(database, step, open -> leases.addAll(outbox.take("other", 1, LEASE)));
+          new SteppedSource(database, step, _ -> leases.addAll(outbox.take("other", 1, LEASE)));
 
       leases.addAll(JdbcOutbox.in(slow.source(), name).beat("late", LEASE).mine());
 
@@ -79,7 +79,7 @@ final class OutboxRacesTest {
           new SteppedSource(
               database,
               step,
-              open -> {
+              _ -> {
                 if (isFree("bowline_key_sequence where key_name = ?", name)) {
                   ids.add(append(outbox));
                 }
@@ -120,7 +120,7 @@ final class OutboxRacesTest {
           new SteppedSource(
               database,
               step,
-              open -> {
+              _ -> {
                 if (isFree(
                     "bowline_outbox_lane where outbox = ? and lane = ?", name, lane.lane())) {
                   outbox.unpark(token);
@@ -146,7 +146,7 @@ final class OutboxRacesTest {
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
       List<OutboxRow> row = List.of(read(outbox, lane).getFirst());
-      SteppedSource slow = new SteppedSource(database, step, open -> deleteRows(outbox, lane, row));
+      SteppedSource slow = new SteppedSource(database, step, _ -> deleteRows(outbox, lane, row));
 
       Resent<String> result = JdbcOutbox.in(slow.source(), name).keepSent(LEASE).sent().resend(ids);
 

@@ -137,12 +137,12 @@ final class OutboxReadIT {
         Proxy.newProxyInstance(
             loader,
             new Class<?>[] {DataSource.class},
-            (source, asked, none) -> {
+            (_, _, _) -> {
               Connection real = database.getConnection();
               return Proxy.newProxyInstance(
                   loader,
                   new Class<?>[] {Connection.class},
-                  (proxy, method, arguments) -> {
+                  (_, method, arguments) -> {
                     if (method.getName().equals("prepareStatement")) {
                       statements.accept((String) arguments[0]);
                     }
@@ -242,7 +242,7 @@ final class OutboxReadIT {
     assertThrows(
         SQLTransactionRollbackException.class,
         () ->
-            numbered.inTransaction(connection -> {
+            numbered.inTransaction(_ -> {
               throw new SQLTransactionRollbackException("for ever", "40001", 1213);
             }));
   }

@@ -135,7 +135,7 @@ final class OutboxTraceTest {
                 .includeActiveObservationLongTaskTimer(true)
                 .build());
     if (withOwnHandler) {
-      metering.observationConfig().observationHandler(context -> true);
+      metering.observationConfig().observationHandler(_ -> true);
     }
     DataSource database = TestDatabases.h2();
     JdbcSchema.of(database).create();

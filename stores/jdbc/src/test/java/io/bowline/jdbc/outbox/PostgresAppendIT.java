@@ -43,7 +43,7 @@ final class PostgresAppendIT {
           Proxy.newProxyInstance(
               PostgresAppendIT.class.getClassLoader(),
               new Class<?>[] {Connection.class},
-              (proxy, method, arguments) -> {
+              (_, method, arguments) -> {
                 if (method.getName().endsWith("Statement")) {
                   statements.add(method.getName());
                 }

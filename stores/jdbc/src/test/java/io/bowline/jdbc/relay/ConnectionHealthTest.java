@@ -57,14 +57,14 @@ final class ConnectionHealthTest {
     AtomicReference<Health> last = new AtomicReference<>();
     Patience.until(
         "it is " + status,
-        () -> last.updateAndGet(before -> bowline.health()).status() == status,
+        () -> last.updateAndGet(_ -> bowline.health()).status() == status,
         last::get);
     return Objects.requireNonNull(last.get());
   }
 
   @Test
   void aRelayWithoutItsTablesIsReportedBesideAHealthyConsumer() {
-    bowline.consumer("orders", "billing").start(message -> {});
+    bowline.consumer("orders", "billing").start(_ -> {});
     awaitStatus(Status.UP);
 
     startRelay();
@@ -77,7 +77,7 @@ final class ConnectionHealthTest {
   void workingConsumersAndRelaysAreUpWithoutReasons() {
     JdbcSchema.of(database).create();
     startRelay();
-    bowline.consumer("orders", "billing").start(message -> {});
+    bowline.consumer("orders", "billing").start(_ -> {});
 
     assertEquals(List.of(), awaitStatus(Status.UP).reasons());
   }
@@ -85,11 +85,11 @@ final class ConnectionHealthTest {
   @Test
   void theWorstPartGivesTheStatusAndTheFirstReason() {
     CountDownLatch release = new CountDownLatch(1);
-    bowline.consumer("orders", "billing").start(message -> {}).pause("a test");
+    bowline.consumer("orders", "billing").start(_ -> {}).pause("a test");
     bowline
         .consumer("orders", "shipping")
         .stuckAfter(Duration.ofMillis(100))
-        .start(message -> release.await());
+        .start(_ -> release.await());
     bowline.producer("shop").open().send(Message.to("orders").text("1")).join();
     try {
       Health health = awaitStatus(Status.STUCK);
@@ -131,8 +131,8 @@ final class ConnectionHealthTest {
   @Test
   void aDeadConsumerStaysStuckUntilItIsClosedEvenIfNothingRefersToIt() throws Exception {
     String group = "dying-" + UUID.randomUUID();
-    bowline.consumer("orders", "billing").start(message -> {});
-    var dead = new WeakReference<>(bowline.consumer("orders", group).start(message -> {}));
+    bowline.consumer("orders", "billing").start(_ -> {});
+    var dead = new WeakReference<>(bowline.consumer("orders", group).start(_ -> {}));
     killPollingThread(group);
 
     assertFalse(
@@ -148,8 +148,8 @@ final class ConnectionHealthTest {
 
   @Test
   void closedConsumersAreLeftOutAndNothingRunningIsNotUp() {
-    ReliableConsumer billing = bowline.consumer("orders", "billing").start(message -> {});
-    ReliableConsumer shipping = bowline.consumer("orders", "shipping").start(message -> {});
+    ReliableConsumer billing = bowline.consumer("orders", "billing").start(_ -> {});
+    ReliableConsumer shipping = bowline.consumer("orders", "shipping").start(_ -> {});
 
     billing.close();
     awaitStatus(Status.UP);

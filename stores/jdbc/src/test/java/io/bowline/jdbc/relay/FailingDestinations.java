@@ -36,12 +36,12 @@ final class FailingDestinations implements Transport {
   private final List<Outgoing> stored = new ArrayList<>();
   private final Map<String, Integer> counts = new HashMap<>();
   private final List<Runnable> unanswered = new ArrayList<>();
-  private Predicate<Outgoing> silent = message -> false;
-  private Predicate<Outgoing> refused = message -> false;
+  private Predicate<Outgoing> silent = _ -> false;
+  private Predicate<Outgoing> refused = _ -> false;
   private int refusals;
   private volatile boolean runs;
   private @Nullable BrokerEvents events;
-  private volatile Consumer<String> lookup = topic -> {};
+  private volatile Consumer<String> lookup = _ -> {};
 
   void loseConnection(String why) {
     Objects.requireNonNull(events).lost("publishing", why);
@@ -51,7 +51,7 @@ final class FailingDestinations implements Transport {
     TransportConfig config =
         TransportConfig.of(BrokerAddress.parse("scripted://test"))
             .confirmTimeout(Duration.ofHours(1));
-    Connected connected = new Connected(this, config, opened -> {});
+    Connected connected = new Connected(this, config, _ -> {});
     events = connected.state();
     return new ProducerBuilder(connected, "shop");
   }
@@ -78,8 +78,8 @@ final class FailingDestinations implements Transport {
   void recover() {
     List<Runnable> late;
     synchronized (this) {
-      silent = message -> false;
-      refused = message -> false;
+      silent = _ -> false;
+      refused = _ -> false;
       late = List.copyOf(unanswered);
       unanswered.clear();
     }

@@ -119,7 +119,7 @@ final class GrowingUnderLoadIT {
                   topic,
                   lanes,
                   SETTLE,
-                  (growth, left) -> {
+                  (growth, _) -> {
                     if (growth.state() == Growth.State.MOVING && !killed.getAndSet(true)) {
                       killAndReplace();
                     }
@@ -271,7 +271,7 @@ final class GrowingUnderLoadIT {
       String key = fields[0];
       int number = Integer.parseInt(fields[1]);
       journal.byLane[Integer.parseInt(fields[2])]++;
-      Set<Integer> handled = journal.handled.computeIfAbsent(key, first -> new HashSet<>());
+      Set<Integer> handled = journal.handled.computeIfAbsent(key, _ -> new HashSet<>());
       if (handled.add(number) && number != handled.size()) {
         journal.overtaken.add(key);
       }

@@ -111,7 +111,7 @@ final class LockedLaneIT {
     FickleSource source = new FickleSource(pool);
     List<LaneLease> taken = new ArrayList<>();
     source.beforeCommit.set(
-        connection -> taken.addAll(outbox.take("other", outbox.lanes(), Duration.ofHours(1))));
+        _ -> taken.addAll(outbox.take("other", outbox.lanes(), Duration.ofHours(1))));
 
     JdbcOutbox.in(source.source(), name)
         .finishMessages(Map.of(leases.get(2), Map.of(), leases.get(LANE), Map.of()));

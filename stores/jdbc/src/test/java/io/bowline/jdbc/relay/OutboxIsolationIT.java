@@ -98,7 +98,7 @@ final class OutboxIsolationIT {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {SeekableOutboxStore.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("readFrom")
                   && ((List<?>) arguments[0])
                       .stream()
@@ -133,7 +133,7 @@ final class OutboxIsolationIT {
   }
 
   private static List<String> keys(String prefix, int count) {
-    return keys(prefix, count, key -> true);
+    return keys(prefix, count, _ -> true);
   }
 
   private Message message(String topic, String key, String label) {
@@ -315,7 +315,7 @@ final class OutboxIsolationIT {
     List<String> key = keys("k", 1);
     append(ORDERS, key, 1, "the largest message");
     Patience.until("it is confirmed", () -> outbox.pending().rows() == 0);
-    broker.doesNotAnswer(message -> true);
+    broker.doesNotAnswer(_ -> true);
     broker.refuses(message -> new String(message.body(), UTF_8).equals("run:4"));
     append(ORDERS, key, 1_200, "run");
     Patience.until("a run reaches the refusal", () -> broker.refusals() > 0);
@@ -329,7 +329,7 @@ final class OutboxIsolationIT {
   @Test
   void aLostConnectionIsNamedAsTheCauseOfUnansweredMessages() throws Exception {
     open(TestDatabases.H2);
-    broker.doesNotAnswer(message -> true);
+    broker.doesNotAnswer(_ -> true);
     OutboxRelay relay = start(relay());
     broker.loseConnection("the login was refused");
     append(ORDERS, keys("k", 1), 1, "order");
@@ -444,7 +444,7 @@ final class OutboxIsolationIT {
   @Test
   void aSilentTopicShowsInHealthAndNothingIsSentAgain() throws Exception {
     open(TestDatabases.H2);
-    broker.doesNotAnswer(message -> true);
+    broker.doesNotAnswer(_ -> true);
     append(AUDIT, keys("k", 3), 3, "slow");
     awaitReason(start(relay().warnAfter(Duration.ofSeconds(1))), "topic audit", "not stored");
     Patience.until("all are sent", () -> broker.unanswered() == 3);

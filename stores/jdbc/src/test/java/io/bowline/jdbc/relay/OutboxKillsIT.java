@@ -142,7 +142,7 @@ final class OutboxKillsIT {
     if (arrived.add(message.id())) {
       long number = message.stamp().orElseThrow().keyNumber().orElseThrow().sequence();
       String key = message.key().orElseThrow();
-      firstNumbers.computeIfAbsent(key, first -> new ArrayList<>()).add(number);
+      firstNumbers.computeIfAbsent(key, _ -> new ArrayList<>()).add(number);
     } else {
       duplicates.incrementAndGet();
     }

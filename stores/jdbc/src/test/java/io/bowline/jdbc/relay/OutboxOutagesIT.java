@@ -75,7 +75,7 @@ final class OutboxOutagesIT {
   private void note(Received message) {
     if (arrived.add(message.id())) {
       arrivals
-          .computeIfAbsent(message.key().orElseThrow(), first -> new ArrayList<>())
+          .computeIfAbsent(message.key().orElseThrow(), _ -> new ArrayList<>())
           .add(Integer.parseInt(message.text()));
     }
   }
@@ -96,7 +96,7 @@ final class OutboxOutagesIT {
             OutboxRelay.of(outbox, bowline.producer("trades"))
                 .lease(Duration.ofSeconds(2))
                 .start();
-        var consumer = bowline.consumer(name, "all").start(this::note)) {
+        var _ = bowline.consumer(name, "all").start(this::note)) {
       append(100);
       Patience.until("some arrived", () -> arrived.size() > 10);
       server.kill();
@@ -119,7 +119,7 @@ final class OutboxOutagesIT {
     try {
       append(1);
       return true;
-    } catch (Exception notYet) {
+    } catch (Exception _) {
       return false;
     }
   }

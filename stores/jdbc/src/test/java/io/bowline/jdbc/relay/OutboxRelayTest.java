@@ -253,7 +253,7 @@ final class OutboxRelayTest {
       if (!seen.contains(text(message))) {
         seen.add(text(message));
         arrivals
-            .computeIfAbsent(Objects.requireNonNull(message.key()), first -> new ArrayList<>())
+            .computeIfAbsent(Objects.requireNonNull(message.key()), _ -> new ArrayList<>())
             .add(Integer.parseInt(text(message).replace("x", "")));
       }
     }
@@ -420,7 +420,7 @@ final class OutboxRelayTest {
   @Test
   void healthNamesTheFailureOfAttemptsThatTheProducerRepeats() throws Exception {
     append(outbox, message("k", "1"));
-    broker.failMatching(any -> true);
+    broker.failMatching(_ -> true);
     OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trades")).start();
     relays.add(relay);
 

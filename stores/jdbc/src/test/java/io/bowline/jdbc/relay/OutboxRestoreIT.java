@@ -173,8 +173,8 @@ final class OutboxRestoreIT {
     Message large = message("a", "large").header("note", "x".repeat(3_000));
     numbered.inTransaction(connection -> numbered.append(connection, large));
     append(numbered, "behind");
-    try (OutboxRelay relay = OutboxRelay.of(numbered, bowline.producer(name)).start();
-        ReliableConsumer consumer =
+    try (var _ = OutboxRelay.of(numbered, bowline.producer(name)).start();
+        ReliableConsumer _ =
             bowline
                 .consumer(fixture.topic, name)
                 .deadLetters("dead")

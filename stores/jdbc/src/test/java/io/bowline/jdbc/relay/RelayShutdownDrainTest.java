@@ -103,7 +103,7 @@ final class RelayShutdownDrainTest {
     outbox.beat("peer", ENDLESS);
     append("orders", 200);
     InvocationHandler leavingTogether =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("leave")) {
             outbox.leave("peer");
           }
@@ -119,7 +119,7 @@ final class RelayShutdownDrainTest {
 
   @Test
   void theLastRelayReportsRowsThatItCannotSendInsteadOfWaiting() {
-    broker.onLookup(topic -> {
+    broker.onLookup(_ -> {
       throw new TransportException(Verdict.REFUSED, "no such topic");
     });
     append("audit", 3);

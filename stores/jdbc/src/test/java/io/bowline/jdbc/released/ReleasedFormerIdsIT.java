@@ -33,7 +33,7 @@ final class ReleasedFormerIdsIT {
   @EnumSource
   void eachStoreKnowsItByEitherId(TestDatabases kind) throws Exception {
     DataSource database = ReleasedTables.restored(kind, ReleasedTables.WITH_FORMER_IDS);
-    InboxHandler refusing = (message, connection) -> fail("It took effect again: " + message);
+    InboxHandler refusing = (message, _) -> fail("It took effect again: " + message);
     JdbcVersionGuard guard =
         JdbcVersionGuard.in(database, RESPELLING_GROUP).remembers(Duration.ofDays(3_650)).open();
     JdbcDedupeStore dedupe = JdbcDedupeStore.in(database).remembers(ReleasedTables.FOREVER);

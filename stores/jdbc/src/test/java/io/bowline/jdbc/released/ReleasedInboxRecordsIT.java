@@ -51,9 +51,9 @@ final class ReleasedInboxRecordsIT {
   /** Stores the records, for {@link ReleasedTablesWriter}. */
   static void storeRecords(DataSource database) throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, GROUP).purgeByHand().open()) {
-      inbox.handler((message, connection) -> {}).handle(received("applied"));
+      inbox.handler((_, _) -> {}).handle(received("applied"));
     }
-    InboxLetterLog letters = new InboxLetterLog(database, GROUP, topic -> {}, (_, _) -> {});
+    InboxLetterLog letters = new InboxLetterLog(database, GROUP, _ -> {}, (_, _) -> {});
     letters.record(received("failed"), "failed", "dead", false);
     letters.record(received("discarded"), "discarded", "dead", false);
     letters.record(received("shed"), "shed", "parking", true);

@@ -173,7 +173,7 @@ final class ReleasedTablesIT {
   void aMessageOfTheInboxIsADuplicate() throws Exception {
     List<String> applied = new ArrayList<>();
     try (JdbcInbox inbox = ReleasedTablesWriter.inbox(database)) {
-      Handler handler = inbox.handler((message, connection) -> applied.add(message.id()));
+      Handler handler = inbox.handler((message, _) -> applied.add(message.id()));
       handler.handle(numbered(1));
       handler.handle(numbered(2));
       assertEquals(1, inbox.duplicates());
@@ -188,7 +188,7 @@ final class ReleasedTablesIT {
     assertEquals(
         new WaitingKey(waiting.id(), TOPIC, "shop", "user-1", 4, 6, 7, STORED_AT), waiting);
     List<String> applied = new ArrayList<>();
-    Handler handler = guard.handler((message, connection) -> applied.add(message.id()));
+    Handler handler = guard.handler((message, _) -> applied.add(message.id()));
     handler.handle(numbered(2));
     assertEquals(1, guard.duplicates());
     assertThrows(Unprocessable.class, () -> handler.handle(numbered(3)));
@@ -209,7 +209,7 @@ final class ReleasedTablesIT {
   void aVersionGuardGoesOnWithTheNextProducer() throws Exception {
     JdbcVersionGuard guard = ReleasedTablesWriter.guardThroughOutbox(database);
     List<String> applied = new ArrayList<>();
-    Handler handler = guard.handler((message, connection) -> applied.add(message.id()));
+    Handler handler = guard.handler((message, _) -> applied.add(message.id()));
     handler.handle(numbered(1, ReleasedTablesWriter.EPOCH + 1));
     handler.handle(numbered(2, ReleasedTablesWriter.EPOCH + 1));
     assertEquals(List.of("m2"), applied);

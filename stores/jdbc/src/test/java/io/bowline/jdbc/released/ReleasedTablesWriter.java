@@ -400,10 +400,10 @@ public final class ReleasedTablesWriter {
 
   private static void storeWhatWasHandled(DataSource database) throws Exception {
     try (JdbcInbox inbox = inbox(database)) {
-      inbox.handler((message, connection) -> {}).handle(numbered(1));
+      inbox.handler((_, _) -> {}).handle(numbered(1));
     }
 
-    Handler guarded = guard(database).handler((message, connection) -> {});
+    Handler guarded = guard(database).handler((_, _) -> {});
     guarded.handle(numbered(1));
     guarded.handle(numbered(2));
     KeyNumber withoutThree = new KeyNumber(4, 1, false); // which its producer gave up
@@ -411,7 +411,7 @@ public final class ReleasedTablesWriter {
     assertThrows(OutOfTurn.class, () -> guarded.handle(numbered(7)));
     assertThrows(OutOfTurn.class, () -> guarded.handle(numbered(6)));
 
-    guardThroughOutbox(database).handler((message, connection) -> {}).handle(numbered(1));
+    guardThroughOutbox(database).handler((_, _) -> {}).handle(numbered(1));
 
     JdbcDedupeStore dedupe = JdbcDedupeStore.in(database).lease(ReleasedTables.FOREVER);
     assertTrue(dedupe.done(claim(dedupe, "done")));
@@ -530,7 +530,7 @@ public final class ReleasedTablesWriter {
     public HandlerStores stores() {
       return HandlerStores.routedInbox(
           StoreRetention.fixed(Duration.ofDays(30), "Each inbox"),
-          new HandlerStores.Routing(Received::text, message -> "", 1));
+          new HandlerStores.Routing(Received::text, _ -> "", 1));
     }
   }
 
@@ -556,7 +556,7 @@ public final class ReleasedTablesWriter {
       routing(bowline, database)
           .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(1))
           .start(
-              new RoutedHandler(message -> {
+              new RoutedHandler(_ -> {
                 throw new IllegalStateException("the partner is down");
               }));
       List<Message> messages = List.of(routed("same", "north"), routed("same", "south"));
@@ -567,7 +567,7 @@ public final class ReleasedTablesWriter {
       AtomicBoolean failed = new AtomicBoolean();
       routing(bowline, database)
           .start(
-              new RoutedHandler(message -> {
+              new RoutedHandler(_ -> {
                 failed.set(true);
                 throw new IllegalStateException("the partner is down");
               }));
@@ -590,11 +590,11 @@ public final class ReleasedTablesWriter {
   private static void storeBothIds(DataSource database) throws Exception {
     Received order = respelled("N1", false);
     try (JdbcInbox inbox = JdbcInbox.in(database, RESPELLING_GROUP).purgeByHand().open()) {
-      inbox.handler((message, connection) -> {}).handle(order);
+      inbox.handler((_, _) -> {}).handle(order);
     }
     JdbcVersionGuard.in(database, RESPELLING_GROUP)
         .open()
-        .handler((message, connection) -> {})
+        .handler((_, _) -> {})
         .handle(order);
     JdbcDedupeStore dedupe = JdbcDedupeStore.in(database).lease(ReleasedTables.FOREVER);
     for (DedupeKey key : dedupeKeys(order)) {

@@ -31,7 +31,7 @@ final class JdbcRetryStoreIT extends RetryStoreConformance {
   @Override
   protected RetryStore open() {
     RetryStore store = JdbcRetryStore.in(database);
-    CallInterceptor patient = (method, call) -> despiteTimeouts(call);
+    CallInterceptor patient = (_, call) -> despiteTimeouts(call);
     return kind == KitDatabases.H2 ? patient.wrap(RetryStore.class, store) : store;
   }
 

@@ -59,7 +59,7 @@ final class JdbcRetryStoreTest {
     try (Bowline bowline = Bowline.connect(broker)) {
       ConsumerBuilder consumer = consumer(bowline);
       String said =
-          assertThrows(IllegalStateException.class, () -> consumer.start(message -> {})).toString();
+          assertThrows(IllegalStateException.class, () -> consumer.start(_ -> {})).toString();
       assertTrue(said.contains("bowline_retry_message"), said);
       assertTrue(said.contains("bowline/retry-h2.sql"), said);
     }
@@ -107,7 +107,7 @@ final class JdbcRetryStoreTest {
       queues.append(lane, OptionalLong.empty(), List.of(messages("k" + lane, DUE, "1")));
       versions.put(lane, RetryQueues.NO_VERSION);
     }
-    SteppedSource twentieth = new SteppedSource(fixture.database, 20, connection -> {});
+    SteppedSource twentieth = new SteppedSource(fixture.database, 20, _ -> {});
     var read =
         JdbcRetryStore.in(twentieth.source()).queues(fixture.topic, "billing").entered(versions);
     assertFalse(twentieth.wasReached());

@@ -63,7 +63,7 @@ final class RetryStoreLocksIT {
      */
     <T> T during(Runnable first, Supplier<T> second) throws Exception {
       CompletableFuture<T> result = new CompletableFuture<>();
-      source.beforeCommit.set(open -> {
+      source.beforeCommit.set(_ -> {
         result.completeAsync(() -> repeated(second), task -> new Thread(task).start());
         try (Connection watch = database.getConnection()) {
           Patience.until(
@@ -88,7 +88,7 @@ final class RetryStoreLocksIT {
         () -> {
           try {
             return result.add(call.get());
-          } catch (JdbcStoreException timedOut) {
+          } catch (JdbcStoreException _) {
             return false;
           }
         });
@@ -157,7 +157,7 @@ final class RetryStoreLocksIT {
   void aPausedMemberLosesItsLocksAndItsChanges(TestDatabases kind) {
     Members two = new Members(kind, kind.source());
     two.other.append(messages("a", PARKED, "1"));
-    two.source.beforeCommit.set(open -> repeated(() -> two.other.append(messages("a", null, "3"))));
+    two.source.beforeCommit.set(_ -> repeated(() -> two.other.append(messages("a", null, "3"))));
     assertThrows(JdbcStoreException.class, () -> two.slow.append(messages("a", null, "2")));
     assertEquals(List.of("1", "3"), two.other.ids("a"));
   }

@@ -105,7 +105,7 @@ final class ReleaseRacesIT {
     Map<String, List<String>> expected = new TreeMap<>();
     for (String id : due) {
       if (!withdrawn.contains(id)) {
-        expected.computeIfAbsent(message(id).key().orElseThrow(), k -> new ArrayList<>()).add(id);
+        expected.computeIfAbsent(message(id).key().orElseThrow(), _ -> new ArrayList<>()).add(id);
       }
     }
     Map<String, List<String>> found = fixture.appended();
@@ -124,7 +124,7 @@ final class ReleaseRacesIT {
   void aRelayThatEndsAtAnyStepLosesAndRepeatsNothing() throws Exception {
     atEachStep(
         kind == TestDatabases.H2 ? database : kind.source(),
-        (fixture, releasing) -> {
+        (_, releasing) -> {
           releasing.close();
           throw new Killed();
         },
@@ -135,7 +135,7 @@ final class ReleaseRacesIT {
   void aRelayThatFreezesAtAnyStepAgreesWithACancellationAndASecondRelay() throws Exception {
     atEachStep(
         database,
-        (fixture, releasing) -> {
+        (fixture, _) -> {
           JdbcOutbox impatient = fixture.outbox.lockTimeout(Duration.ofSeconds(1));
           try (Connection connection = fixture.begin()) {
             if (impatient.cancel(connection, "a-2")) {
@@ -160,7 +160,7 @@ final class ReleaseRacesIT {
           new SteppedSource(
               database,
               step,
-              releasing -> {
+              _ -> {
                 if (outbox.inTransaction(c -> outbox.reschedule(c, "a-2", FUTURE))) {
                   withdrawn.add("a-2");
                 }
@@ -183,7 +183,7 @@ final class ReleaseRacesIT {
   @Tag("long")
   void aDatabaseThatIsKilledAtAnyStepLosesAndRepeatsNothing() throws Exception {
     try (BrokerServer server = ownServer()) {
-      atEachStep(TestDatabases.source(server), (fixture, c) -> server.kill(), server::start);
+      atEachStep(TestDatabases.source(server), (_, _) -> server.kill(), server::start);
     }
   }
 
@@ -192,7 +192,7 @@ final class ReleaseRacesIT {
   void aDatabaseThatFreezesAtAnyStepLosesAndRepeatsNothing() throws Exception {
     try (BrokerServer server = ownServer();
         var pool = TestDatabases.pool(server)) {
-      atEachStep(pool, (fixture, c) -> server.pause(), server::resume);
+      atEachStep(pool, (_, _) -> server.pause(), server::resume);
     }
   }
 

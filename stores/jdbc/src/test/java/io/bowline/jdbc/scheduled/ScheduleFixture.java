@@ -79,7 +79,7 @@ public final class ScheduleFixture {
                         name));
     Map<String, List<String>> ids = new TreeMap<>();
     for (Row row : rows) {
-      List<String> ofKey = ids.computeIfAbsent(row.key, first -> new ArrayList<>());
+      List<String> ofKey = ids.computeIfAbsent(row.key, _ -> new ArrayList<>());
       ofKey.add(row.id);
       assertEquals(ofKey.size(), row.number, () -> "the number of " + row.id);
     }

@@ -166,7 +166,7 @@ final class AgedStoresIT {
     stores.put("attempt store", attempts());
     stores.put("locks", locks());
     stores.put("sent log", sentLog());
-    stores.put("gap store", id -> assertTrue(gaps.save(lane, List.of(chain(1, number)))));
+    stores.put("gap store", _ -> assertTrue(gaps.save(lane, List.of(chain(1, number)))));
     stores.put("retry store", this::retry);
     stores.put("outbox", outbox());
     stores.put("scheduled sends", this::schedule);
@@ -193,7 +193,7 @@ final class AgedStoresIT {
 
   private Work inbox() {
     JdbcInbox inbox = JdbcInbox.in(database, GROUP).purgeByHand().open();
-    Handler handler = inbox.handler((message, connection) -> {});
+    Handler handler = inbox.handler((_, _) -> {});
     return id -> {
       handler.handle(message(id));
       handler.handle(message(id));
@@ -202,7 +202,7 @@ final class AgedStoresIT {
   }
 
   private Work versionGuard() {
-    Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((message, c) -> {});
+    Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((_, _) -> {});
     JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
     return id -> {
       // A sweeper that has found nothing would skip its next steps.
@@ -251,7 +251,7 @@ final class AgedStoresIT {
 
   private Work sentLog() {
     JdbcSentLog log = JdbcSentLog.in(database);
-    return id -> {
+    return _ -> {
       log.add(List.of(new SentMark(new SentChain(TOPIC, 0, "shop", 1), number, Instant.now())));
       assertEquals(0, log.drop(DAY));
     };

@@ -92,7 +92,7 @@ final class ExpiredRowSweeperIT {
 
   private ExpiredRowSweeper sweepRowThatExpiresIn(Duration time) {
     long now = transactions.run("A test", t -> t.queryNowMillis());
-    insert(1, row -> now - DAY.minus(time).toMillis());
+    insert(1, _ -> now - DAY.minus(time).toMillis());
     ExpiredRowSweeper sweep = sweep(LOCKS);
     pass(sweep);
     return sweep;
@@ -143,7 +143,7 @@ final class ExpiredRowSweeperIT {
     List<Long> claimed = new ArrayList<>();
     ExpiredRowSweeper first =
         sweep(
-            LOCKS.withDeletion((transaction, page, expiry) -> {
+            LOCKS.withDeletion((_, page, _) -> {
               page.forEach(row -> claimed.add(row.timeMillis()));
               CompletableFuture.runAsync(() -> pass(second)).join();
               return 0;

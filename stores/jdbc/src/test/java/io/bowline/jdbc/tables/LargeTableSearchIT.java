@@ -44,7 +44,7 @@ final class LargeTableSearchIT {
       assertEquals(List.of("by-key", "anna", "by-text"), findIds(database, table), table::name);
       assertEquals(
           ExactMatches.NOT_SEARCHED,
-          JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", any -> true, any -> {}));
+          JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", _ -> true, _ -> {}));
     }
     JdbcOutbox keeping = outbox.keepSent(Duration.ofDays(1));
     for (LaneLease lease : keeping.take("relay", keeping.lanes(), Duration.ofMinutes(5))) {

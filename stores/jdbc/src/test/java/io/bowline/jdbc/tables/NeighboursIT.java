@@ -170,7 +170,7 @@ final class NeighboursIT {
   }
 
   private static void handle(JdbcInbox inbox, String topic) throws Exception {
-    inbox.handler((message, connection) -> {}).handle(message(topic, 1));
+    inbox.handler((_, _) -> {}).handle(message(topic, 1));
   }
 
   @Test
@@ -188,7 +188,7 @@ final class NeighboursIT {
       assertEquals(0, hasty.purge());
       assertEquals(List.of("payouts", "views"), topicsIn("bowline_inbox"));
 
-      hasty.handler((message, connection) -> {}).handle(message("views", 2));
+      hasty.handler((_, _) -> {}).handle(message("views", 2));
       Patience.until(
           "the row that it had passed is purged",
           () -> topicsIn("bowline_inbox where message_id = 'm1'").equals(List.of("payouts")));
@@ -199,7 +199,7 @@ final class NeighboursIT {
     return JdbcVersionGuard.in(database, "billing")
         .remembers(remembers)
         .open()
-        .handler((message, connection) -> {});
+        .handler((_, _) -> {});
   }
 
   @Test

@@ -51,7 +51,7 @@ final class StoreTableAdminIT {
     new AllStores(database).useAll();
     Received failed =
         Received.of(new Received.Origin("orders", 0, "0", "m1"), null, Map.of(), new byte[0]);
-    new InboxLetterLog(database, "billing", topic -> {}, (_, _) -> {})
+    new InboxLetterLog(database, "billing", _ -> {}, (_, _) -> {})
         .record(failed, "m1", "orders.dead", false);
     Instant ended = tables.readDatabaseTime().plusSeconds(1);
     for (String table : StoreTableAdmin.groupTableNames()) {

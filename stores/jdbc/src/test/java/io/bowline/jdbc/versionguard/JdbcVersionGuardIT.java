@@ -114,7 +114,7 @@ final class JdbcVersionGuardIT {
 
   private static void reject(JdbcVersionGuard guard, Received message) {
     Handler rejecting =
-        guard.handler((any, connection) -> {
+        guard.handler((_, _) -> {
           throw new Unprocessable("a test");
         });
     assertThrows(Unprocessable.class, () -> rejecting.handle(message));

@@ -89,7 +89,7 @@ final class JdbcVersionGuardTest {
 
   @Test
   void aConsumerKnowsThatItIsAGuardWhichAllowsNoRetryStore() {
-    HandlerStores stores = HandlerStores.of(guard().open().handler((message, connection) -> {}));
+    HandlerStores stores = HandlerStores.of(guard().open().handler((_, _) -> {}));
     assertTrue(stores.isVersionGuard() && stores.placements().isPresent());
     assertFalse(stores.allowsRetryStore());
     assertNull(stores.retentionOfIds());
@@ -218,7 +218,7 @@ final class JdbcVersionGuardTest {
     }
     if (fails) {
       Handler failing =
-          guard.handler((message, connection) -> {
+          guard.handler((_, _) -> {
             throw new IOException("planned");
           });
       assertThrows(IOException.class, () -> failing.handle(fixture.message("a", 1)));
@@ -455,7 +455,7 @@ final class JdbcVersionGuardTest {
   @Test
   void aGuardMayFollowTheFilterOfATopicPattern() throws SQLException {
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
-      consumer(bowline).leaveOutCopies(any -> false).start(guard().open().handler(fixture::apply));
+      consumer(bowline).leaveOutCopies(_ -> false).start(guard().open().handler(fixture::apply));
       bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
       InMemoryBroker memory = InMemoryBroker.named(broker);
       Patience.until("it is acknowledged", () -> memory.unaccepted(fixture.topic, "billing") == 0);
@@ -468,7 +468,7 @@ final class JdbcVersionGuardTest {
     Handler hidden = guard().open().handler(fixture::apply);
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
       ReliableConsumer consumer =
-          consumer(bowline).filter(message -> true).start(message -> hidden.handle(message));
+          consumer(bowline).filter(_ -> true).start(message -> hidden.handle(message));
       bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
       Patience.until(
           "health names it", () -> consumer.health().reason().contains("a filter drops"));

@@ -36,7 +36,7 @@ class VersionGuardGrowthTest {
             .orElseThrow();
     JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
     Handler billing =
-        guard.handler((message, connection) -> {
+        guard.handler((message, _) -> {
           if (message.text().equals("paid") && !billed.contains("placed")) {
             throw new OutOfTurn("The order is not known yet");
           }
@@ -47,7 +47,7 @@ class VersionGuardGrowthTest {
       Message message = Message.to("orders").key(key);
       var payments = bowline.producer("payments").open();
       payments.send(message.text("paid")).join();
-      bowline.admin().grow("orders", 2, Duration.ZERO, (growth, left) -> {});
+      bowline.admin().grow("orders", 2, Duration.ZERO, (_, _) -> {});
       var shop = bowline.producer("shop").open();
       assertEquals(1, shop.send(message.text("placed")).join().lane());
       bowline.consumer("orders", "billing").start(billing);

@@ -63,7 +63,7 @@ final class VersionVictim {
       Received message = open.remove();
       try {
         handler.handle(message);
-      } catch (OutOfTurn later) {
+      } catch (OutOfTurn _) {
         open.add(message);
       }
     }

@@ -145,7 +145,7 @@ public final class SendLedger {
       return;
     }
     KeyArrivalState seen =
-        arrivalStatesByKey.computeIfAbsent(message.key(), fresh -> new KeyArrivalState());
+        arrivalStatesByKey.computeIfAbsent(message.key(), _ -> new KeyArrivalState());
     if (entry.sendOrderIndex < seen.highestArrivedSendIndex) {
       addContradiction("out of order: " + message + " came after a later one of its key");
     }

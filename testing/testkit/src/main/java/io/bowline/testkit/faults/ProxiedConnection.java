@@ -93,9 +93,9 @@ final class ProxiedConnection {
       } else {
         cutUnlessAlreadyCut(); // a stream whose bytes were dropped must not end normally
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       cutUnlessAlreadyCut();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       cut();
     } finally {
@@ -178,7 +178,7 @@ final class ProxiedConnection {
     closeWithReset(client);
     try {
       server.shutdownOutput();
-    } catch (IOException notConnected) {
+    } catch (IOException _) {
       closeWithReset(server);
     }
     faultsAndCounters.onConnectionChanged();
@@ -190,7 +190,7 @@ final class ProxiedConnection {
       if (!socket.isClosed()) {
         socket.setSoLinger(true, 0);
       }
-    } catch (IOException alreadyClosed) {
+    } catch (IOException _) {
       // The socket is closed already, which was the aim.
     }
   }

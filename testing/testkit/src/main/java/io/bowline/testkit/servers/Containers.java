@@ -112,7 +112,7 @@ public final class Containers {
       ClassLoader loader = Containers.class.getClassLoader();
       Class.forName("org.testcontainers.DockerClientFactory", false, loader);
       return true;
-    } catch (ClassNotFoundException notOnTheClassPath) {
+    } catch (ClassNotFoundException _) {
       return false;
     }
   }

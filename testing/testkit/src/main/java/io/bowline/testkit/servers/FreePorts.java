@@ -79,7 +79,7 @@ public final class FreePorts {
       socket.setReuseAddress(HostSystem.IS_LINUX);
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1);
       return true;
-    } catch (IOException inUse) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -87,7 +87,7 @@ public final class FreePorts {
   private static boolean tryLockPort(int port) {
     try {
       return PortLockFile.FILE.tryLock(port, 1, false) != null;
-    } catch (OverlappingFileLockException ours) {
+    } catch (OverlappingFileLockException _) {
       return false;
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot lock port " + port + " in " + PortLockFile.PATH, e);

@@ -135,7 +135,7 @@ final class LocalRabbitNode {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), erlangIdentity.epmdPort));
       return true;
-    } catch (IOException notYet) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -72,7 +72,7 @@ public final class Signals {
         }
       }
       return true;
-    } catch (IOException ended) {
+    } catch (IOException _) {
       return true;
     }
   }
@@ -85,7 +85,7 @@ public final class Signals {
     try {
       String status = Files.readString(procTaskFolder.resolve("stat"));
       return "TtZX".indexOf(status.charAt(status.lastIndexOf(')') + 2)) < 0;
-    } catch (IOException ended) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -175,7 +175,7 @@ final class FailingKeyScenario {
                     .key(key)
                     .header("note", PADDING_HEADER_VALUE)
                     .text("a"))
-            .whenComplete((receipt, failure) -> {
+            .whenComplete((_, failure) -> {
               system.ledger.recordOutcome(id, SimulatedProducer.toOutcome(failure));
               completedSends++;
             });

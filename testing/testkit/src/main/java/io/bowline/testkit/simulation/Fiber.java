@@ -81,7 +81,7 @@ final class Fiber {
     thread = Thread.currentThread();
     try {
       work.run();
-    } catch (Crash crashed) {
+    } catch (Crash _) {
       // A crashed machine is like a killed process: its failure is not reported.
     } catch (Throwable failure) { // the failure is reported, and the simulation continues
       machine.onThreadFailed(failure);

@@ -52,7 +52,7 @@ final class SimulatedConsumer {
       try {
         consumer = consumerBuilder(process, client).start(handling::handle);
         handling.scheduleLimitChange(consumer);
-      } catch (TransportException unreachable) {
+      } catch (TransportException _) {
         process.sleepInVirtualTime(system.time.randomDurationUpTo(500));
       }
     }

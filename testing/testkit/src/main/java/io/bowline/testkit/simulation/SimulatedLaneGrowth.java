@@ -29,7 +29,7 @@ record SimulatedLaneGrowth(SimulatedBroker broker, Transport client) implements 
 
   @Override
   public Optional<Growth> growth(String topic) {
-    return broker.latestLaneGrowth().filter(any -> topic.equals(SimulatedBroker.TOPIC));
+    return broker.latestLaneGrowth().filter(_ -> topic.equals(SimulatedBroker.TOPIC));
   }
 
   @Override

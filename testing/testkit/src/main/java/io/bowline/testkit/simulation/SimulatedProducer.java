@@ -105,7 +105,7 @@ final class SimulatedProducer {
         sender
             .send(message)
             .whenComplete(
-                (receipt, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
+                (_, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
   }
 
   /** Sends a batch, which may be larger than the window. */

@@ -63,7 +63,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   @Override
   public List<Delivery> poll(int maxDeliveries, Duration timeout) {
-    return poll(maxDeliveries, lane -> maxDeliveries, timeout);
+    return poll(maxDeliveries, _ -> maxDeliveries, timeout);
   }
 
   @Override
@@ -76,7 +76,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     rebalanceAndNotifyListener();
     IntUnaryOperator kept =
         broker.hasFlaw(SimulatedTransportFlaw.IGNORES_THE_ROOM_OF_A_LANE)
-            ? lane -> maxDeliveries
+            ? _ -> maxDeliveries
             : capacityOfLane;
     boolean hangs =
         broker.hasFlaw(SimulatedTransportFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettledCount > 0;

@@ -71,7 +71,7 @@ final class SimulatedSystem {
   }
 
   Connected toConnected(Transport transport, SimulatedMachine machine) {
-    return new Connected(transport, CONFIG, opened -> {}).machine(machine);
+    return new Connected(transport, CONFIG, _ -> {}).machine(machine);
   }
 
   /** Schedules a task of the simulation itself, which runs even if producers or consumers crash. */

@@ -34,7 +34,7 @@ final class SimulatedTransport implements Transport {
 
   private boolean orderedRefusalsEnabled;
   private boolean cutOffFromBroker;
-  private Predicate<Outgoing> immediateRefusalFilter = message -> false;
+  private Predicate<Outgoing> immediateRefusalFilter = _ -> false;
 
   private static final class InFlightSend {
     final Outgoing message;
@@ -238,7 +238,7 @@ final class SimulatedTransport implements Transport {
   @Override
   public <C> Optional<C> capability(Class<C> type) {
     return type == Growable.class
-        ? broker.latestLaneGrowth().map(any -> type.cast(new SimulatedLaneGrowth(broker, this)))
+        ? broker.latestLaneGrowth().map(_ -> type.cast(new SimulatedLaneGrowth(broker, this)))
         : Optional.empty();
   }
 

@@ -28,7 +28,7 @@ final class SimulationLedger {
   private final Set<String> idsNeedingNoEffect = new HashSet<>();
   private final Set<String> crashedProducers = new HashSet<>();
   private final Map<String, Integer> scenarioCounts = new TreeMap<>();
-  private Consumer<Outgoing> messageStoredListener = message -> {};
+  private Consumer<Outgoing> messageStoredListener = _ -> {};
   private int distinctHandledCount;
   private int duplicateEffectCount;
   private boolean hasCopyStoredAfterOutcome;
@@ -176,7 +176,7 @@ final class SimulationLedger {
           message.outcome == Outcome.CONFIRMED && !deadLetteredIds.contains(one.getKey());
       if (message.key != null && message.effectCount > 0 && counts) {
         chains
-            .computeIfAbsent(message.producer + " key " + message.key, all -> new TreeMap<>())
+            .computeIfAbsent(message.producer + " key " + message.key, _ -> new TreeMap<>())
             .put(message.numberWithinKey, message);
       }
     }

@@ -64,13 +64,13 @@ final class SlowBrokerScenario implements Transport {
     boolean ownKeys = time.chance(0.5);
     ReliableProducer producer =
         new ProducerBuilder(
-                new Connected(this, CONFIG, opened -> {}).machine(machine), machine.name)
+                new Connected(this, CONFIG, _ -> {}).machine(machine), machine.name)
             .order(pipelined ? Order.PIPELINED : Order.STRICT)
             .open();
     for (int i = 0; i < count; i++) {
       String key = ownKeys ? "k" + i : keys.next();
       Message message = Message.to("bulk").id("bulk-" + i).key(key).text("work");
-      var _ = producer.send(message).whenComplete((receipt, failure) -> completedSends++);
+      var _ = producer.send(message).whenComplete((_, _) -> completedSends++);
     }
     time.await(() -> completedSends == count, Duration.ofDays(1));
     SendReport report = producer.close(Duration.ofSeconds(1));

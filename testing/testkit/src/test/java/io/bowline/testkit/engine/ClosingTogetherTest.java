@@ -33,7 +33,7 @@ final class ClosingTogetherTest {
             .map(group ->
                 bowline
                     .consumer("orders", group)
-                    .start(message -> {
+                    .start(_ -> {
                       running.countDown();
                       finish.await();
                     }))
@@ -44,7 +44,7 @@ final class ClosingTogetherTest {
     bowline.admin().ensure(TopicSpec.of("quiet"));
     List<ReliableConsumer> idle =
         IntStream.range(0, 47)
-            .mapToObj(i -> bowline.consumer("quiet", "idle-" + i).start(message -> {}))
+            .mapToObj(i -> bowline.consumer("quiet", "idle-" + i).start(_ -> {}))
             .toList();
 
     CompletableFuture<Void> closed = CompletableFuture.runAsync(bowline::close);
@@ -85,7 +85,7 @@ final class ClosingTogetherTest {
   private static boolean isClosing(ReliableProducer producer) {
     return producer
         .send(Message.to("missing"))
-        .handle((receipt, failure) -> String.valueOf(failure))
+        .handle((_, failure) -> String.valueOf(failure))
         .getNow("")
         .contains("the producer is closed");
   }

@@ -151,7 +151,7 @@ class DeadLetterActionsTest {
             .replay()
             .read(
                 LONG,
-                letter -> {
+                _ -> {
                   throw new IllegalStateException("no room");
                 });
     assertFalse(thrown.complete());
@@ -191,7 +191,7 @@ class DeadLetterActionsTest {
         fixture
             .bowline
             .consumer("dead", "billing.replay")
-            .start(letter -> {
+            .start(_ -> {
               throw new IllegalStateException("never acknowledged");
             })) {
       ReplayReport report =
@@ -322,7 +322,7 @@ class DeadLetterActionsTest {
     assertEquals(0, fixture.replay().key("k7").run(LONG).replayed());
     assertEquals(
         IntStream.range(0, 11).mapToObj(i -> "" + (100 * i + 7)).toList(), fixture.ids("orders"));
-    assertEquals(1_089, fixture.replay().where(letter -> false).run(LONG).count(Fate.NOT_SELECTED));
+    assertEquals(1_089, fixture.replay().where(_ -> false).run(LONG).count(Fate.NOT_SELECTED));
     assertEquals(1_089, fixture.deadLetters());
   }
 

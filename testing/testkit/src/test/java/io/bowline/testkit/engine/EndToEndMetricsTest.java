@@ -102,8 +102,8 @@ final class EndToEndMetricsTest {
     Receipt first = producer.send(Message.to("orders").text("1")).join();
     Receipt second = producer.send(Message.to(first.topic()).text("2")).join();
     CountDownLatch hold = new CountDownLatch(1);
-    try (ReliableConsumer one = member(hold);
-        ReliableConsumer other = member(hold)) {
+    try (var _ = member(hold);
+        var _ = member(hold)) {
       awaitLag(2);
       hold.countDown();
       awaitLag(0);
@@ -115,7 +115,7 @@ final class EndToEndMetricsTest {
     return bowline
         .consumer("orders", "billing")
         .lagEvery(Duration.ofMillis(20))
-        .start(message -> hold.await());
+        .start(_ -> hold.await());
   }
 
   private void awaitLag(double messages) {

@@ -89,7 +89,7 @@ class EngineFaultsTest {
   }
 
   private static Outcome outcome(CompletableFuture<Receipt> send) {
-    return send.handle((receipt, failure) ->
+    return send.handle((_, failure) ->
             failure instanceof SendException ended ? ended.outcome() : Outcome.CONFIRMED)
         .join();
   }
@@ -145,7 +145,7 @@ class EngineFaultsTest {
   void membersComeAndGoWithoutLossInversionOrFalseAlarm() {
     Random random = new Random(1);
     try (ReliableProducer producer = producer();
-        ReliableConsumer first = consumer(random)) {
+        var _ = consumer(random)) {
       for (int i = 0; i < 2_000; i++) {
         var _ = send(producer, i);
         if (i % 500 == 250) {
@@ -161,7 +161,7 @@ class EngineFaultsTest {
 
   @SuppressWarnings("try") // a consumer runs while the block does
   private void aSecondMemberComesAndGoes(Random random, int workDone) {
-    try (ReliableConsumer second = consumer(random)) {
+    try (var _ = consumer(random)) {
       Patience.until("some work is done", () -> ledger.all().size() > workDone);
     }
   }

@@ -29,7 +29,7 @@ final class Ledger {
 
   synchronized void effect(Received message) {
     List<Integer> effects =
-        firstEffects.computeIfAbsent(message.key().orElse(""), key -> new ArrayList<>());
+        firstEffects.computeIfAbsent(message.key().orElse(""), _ -> new ArrayList<>());
     int number = Integer.parseInt(message.text());
     if (!effects.contains(number)) {
       effects.add(number);

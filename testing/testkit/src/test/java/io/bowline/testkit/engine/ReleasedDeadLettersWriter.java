@@ -38,8 +38,8 @@ final class ReleasedDeadLettersWriter {
   @SuppressWarnings("try") // a consumer runs while the block does
   void write() throws IOException {
     try (ReplayFixture fixture = new ReplayFixture();
-        ReliableConsumer consumer =
-            fixture.consumer(message -> {
+        ReliableConsumer _ =
+            fixture.consumer(_ -> {
               throw new Unprocessable("no bean: 7", new IOException("the store is closed"));
             })) {
       fixture.send(Message.to("orders").id("twice").key("user-7").text("100"));
@@ -89,11 +89,11 @@ final class ReleasedDeadLettersWriter {
           .ensure(TopicSpec.of("dead").lanes(4).groups("marking").deadLetters("marking.dead"));
       fixture.send(Message.to("orders").id("nested").key("user-7").text("100"));
       Handler failing =
-          message -> {
+          _ -> {
             throw new Unprocessable("no bean: 7");
           };
-      try (ReliableConsumer billing = fixture.consumer(failing);
-          ReliableConsumer marking =
+      try (var _ = fixture.consumer(failing);
+          var _ =
               fixture
                   .bowline
                   .consumer("dead", "marking")

@@ -48,8 +48,8 @@ class ReplayTest {
   void aDeadLetterGoesBackToItsTopicAndIsHandled() {
     AtomicBoolean fixed = new AtomicBoolean();
     AtomicInteger handled = new AtomicInteger();
-    try (ReliableConsumer consumer =
-        fixture.consumer(message -> {
+    try (ReliableConsumer _ =
+        fixture.consumer(_ -> {
           if (!fixed.get()) {
             throw new Unprocessable("no such bean");
           }
@@ -105,13 +105,13 @@ class ReplayTest {
       letters.add(dead(Integer.toString(i), "k" + i % 7));
     }
     fixture.send(letters.toArray(Message[]::new));
-    assertEquals(0, fixture.replay().where(letter -> false).run(LONG).replayed());
+    assertEquals(0, fixture.replay().where(_ -> false).run(LONG).replayed());
     fixture.broker.failNext(20, Verdict.NOT_STORED);
     assertEquals(200, fixture.replay().all().run(LONG).replayed());
     Map<String, List<Integer>> byKey = new LinkedHashMap<>();
     for (Outgoing message : fixture.broker.stored("orders")) {
       byKey
-          .computeIfAbsent(String.valueOf(message.key()), key -> new ArrayList<>())
+          .computeIfAbsent(String.valueOf(message.key()), _ -> new ArrayList<>())
           .add(Integer.valueOf(message.messageId()));
     }
     assertEquals(7, byKey.size());
@@ -146,7 +146,7 @@ class ReplayTest {
   void theOrderOfAKeyIsRestoredAfterALetterCouldNotBeWrittenBack() {
     fixture.send(dead("a1", "a"), dead("a2", "a").body(new byte[5_000]), dead("a3", "a"));
     fixture.broker.limitMessages(4_000);
-    assertEquals(End.TROUBLE, fixture.replay().where(letter -> false).run(LONG).end());
+    assertEquals(End.TROUBLE, fixture.replay().where(_ -> false).run(LONG).end());
     fixture.broker.limitMessages(InMemoryBroker.MESSAGE_LIMIT);
     assertEquals(1, fixture.replay().all().limit(1).run(LONG).replayed());
     assertEquals(2, fixture.replay().all().run(LONG).replayed());
@@ -179,7 +179,7 @@ class ReplayTest {
         dead("same", "k").text("other group").header("bowline-dead-group", "shipping"),
         dead("same", "k").text("2"),
         dead("same", "other").text("3"));
-    assertEquals(3, fixture.replay().where(letter -> false).run(LONG).count(Fate.NOT_SELECTED));
+    assertEquals(3, fixture.replay().where(_ -> false).run(LONG).count(Fate.NOT_SELECTED));
     assertEquals(3, fixture.replay().ids(Set.of("same")).run(LONG).replayed());
     assertEquals(
         List.of("1", "2", "3"),
@@ -206,8 +206,8 @@ class ReplayTest {
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterReplayedTooOftenStaysAndIsReported() {
-    try (ReliableConsumer consumer =
-        fixture.consumer(message -> {
+    try (ReliableConsumer _ =
+        fixture.consumer(_ -> {
           throw new Unprocessable("never");
         })) {
       fixture.send(Message.to("orders").id("id-1").key("k").text("100"));
@@ -227,8 +227,8 @@ class ReplayTest {
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterThatFailsAgainIsLeftToTheNextReplay() {
-    try (ReliableConsumer consumer =
-        fixture.consumer(message -> {
+    try (ReliableConsumer _ =
+        fixture.consumer(_ -> {
           throw new Unprocessable("never");
         })) {
       fixture.send(

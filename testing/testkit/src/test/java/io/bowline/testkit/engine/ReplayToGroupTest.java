@@ -85,7 +85,7 @@ class ReplayToGroupTest {
     fixture.send(dead("a", "k"));
     fixture.replay().all().onlyToGroup().run(LONG);
     try (ReliableConsumer failing =
-        fixture.consumer(message -> {
+        fixture.consumer(_ -> {
           throw new Unprocessable("still wrong");
         })) {
       Patience.until("it is dead", () -> fixture.broker.unaccepted("orders", failing.group()) == 0);
@@ -175,7 +175,7 @@ class ReplayToGroupTest {
             .bowline
             .consumer("refunds", "billing")
             .deadLetters("dead")
-            .start(refund -> {
+            .start(_ -> {
               throw new Unprocessable("down");
             })) {
       Patience.until(

@@ -73,7 +73,7 @@ class ReplayTroubleTest {
     ReplayReport report =
         fixture
             .replay()
-            .where(letter -> {
+            .where(_ -> {
               if (dropped.compareAndSet(false, true)) {
                 fixture.broker.expireMembers("dead", "billing.replay");
               }
@@ -92,7 +92,7 @@ class ReplayTroubleTest {
     ReplayReport report =
         fixture
             .replay()
-            .where(letter -> {
+            .where(_ -> {
               throw new IllegalStateException("no choice");
             })
             .run(LONG);
@@ -116,7 +116,7 @@ class ReplayTroubleTest {
   void anInterruptEndsIt() {
     fixture.send(dead("a", "k"), dead("b", "k"));
     ReplayReport report =
-        fixture.replay().all().onResult(entry -> Thread.currentThread().interrupt()).run(LONG);
+        fixture.replay().all().onResult(_ -> Thread.currentThread().interrupt()).run(LONG);
     assertTrue(Thread.interrupted());
     assertEquals(End.TROUBLE, report.end());
     assertEquals(List.of("a"), fixture.ids("orders"));

@@ -140,7 +140,7 @@ final class TracesTest {
             receiver
                 .consumer("orders", "billing")
                 .deadLetters("dead")
-                .start(message -> {
+                .start(_ -> {
                   throw new Unprocessable("no such bean");
                 });
         ReliableConsumer mending = receiver.consumer("dead", "mending").start(seen::add)) {

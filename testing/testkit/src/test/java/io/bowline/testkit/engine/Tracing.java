@@ -31,7 +31,7 @@ final class Tracing implements AutoCloseable {
 
   Tracing() {
     Tracer otel = provider.get("test");
-    tracer = new OtelTracer(otel, new OtelCurrentTraceContext(), event -> {});
+    tracer = new OtelTracer(otel, new OtelCurrentTraceContext(), _ -> {});
     OtelPropagator propagator =
         new OtelPropagator(
             ContextPropagators.create(W3CTraceContextPropagator.getInstance()), otel);

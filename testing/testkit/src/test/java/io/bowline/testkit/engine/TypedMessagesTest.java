@@ -61,7 +61,7 @@ class TypedMessagesTest {
       }
       try {
         return Integer.valueOf(text);
-      } catch (NumberFormatException malformed) {
+      } catch (NumberFormatException _) {
         throw new Undecodable(message, "no count, from character 0 on");
       }
     }
@@ -106,7 +106,7 @@ class TypedMessagesTest {
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
   void aValueArrivesAsItWasSent() {
-    try (ReliableConsumer consumer = consumer()) {
+    try (var _ = consumer()) {
       send(Message.to("counts").body(100, codec));
       untilAccepted();
     }
@@ -117,7 +117,7 @@ class TypedMessagesTest {
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
   void anUndecodableMessageIsDeadLetteredAtOnceAndUnchanged() {
-    try (ReliableConsumer consumer = consumer()) {
+    try (var _ = consumer()) {
       send(Message.to("counts").id("id-1").header("h", "v").text("s3cret"));
       send(Message.to("counts").body(7, codec));
       untilAccepted();
@@ -140,7 +140,7 @@ class TypedMessagesTest {
   @SuppressWarnings("try") // a consumer runs while the block does
   void aTransientDecodingFailureIsRetried() {
     codec.outages = 2;
-    try (ReliableConsumer consumer = consumer()) {
+    try (var _ = consumer()) {
       send(Message.to("counts").body(7, codec));
       untilAccepted();
     }

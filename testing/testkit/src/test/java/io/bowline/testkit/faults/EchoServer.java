@@ -53,7 +53,7 @@ final class EchoServer implements AutoCloseable {
         Socket socket = listener.accept();
         open.add(socket);
         daemon(() -> echo(socket));
-      } catch (IOException closed) {
+      } catch (IOException _) {
         return;
       }
     }
@@ -71,7 +71,7 @@ final class EchoServer implements AutoCloseable {
         size = socket.getInputStream().read(part);
       }
       endings.add("end");
-    } catch (IOException e) {
+    } catch (IOException _) {
       endings.add("reset");
     }
   }

@@ -177,7 +177,7 @@ class FaultProxyTest {
     for (long bytes = 0; ; bytes += part.length) {
       try {
         client.getOutputStream().write(part);
-      } catch (IOException reset) {
+      } catch (IOException _) {
         return bytes;
       }
     }

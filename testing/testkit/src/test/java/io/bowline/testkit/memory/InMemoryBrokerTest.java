@@ -151,10 +151,10 @@ final class InMemoryBrokerTest {
 
   @Test
   void answersComeOnAThreadOfTheBroker() {
-    Thread answered = send("a").thenApply(receipt -> Thread.currentThread()).join();
+    Thread answered = send("a").thenApply(_ -> Thread.currentThread()).join();
     // Already complete futures run their dependents here, so only a late one shows the thread.
     broker.pause();
-    CompletableFuture<Thread> late = send("b").thenApply(receipt -> Thread.currentThread());
+    CompletableFuture<Thread> late = send("b").thenApply(_ -> Thread.currentThread());
     broker.resume();
     assertFalse(late.join() == Thread.currentThread());
     assertTrue(answered.isAlive());
@@ -201,7 +201,7 @@ final class InMemoryBrokerTest {
   }
 
   private static Verdict verdict(CompletableFuture<Receipt> send) {
-    Throwable failure = send.<Throwable>handle((receipt, problem) -> problem).join();
+    Throwable failure = send.<Throwable>handle((_, problem) -> problem).join();
     return ((TransportException) failure).verdict();
   }
 

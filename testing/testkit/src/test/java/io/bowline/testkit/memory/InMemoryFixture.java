@@ -119,7 +119,7 @@ public class InMemoryFixture implements BrokerFixture {
 
   private Optional<BrokerFault> outage(Predicate<Outgoing> which) {
     return Optional.of(
-        BrokerFault.of(() -> broker.failMatching(which), () -> broker.failMatching(any -> false)));
+        BrokerFault.of(() -> broker.failMatching(which), () -> broker.failMatching(_ -> false)));
   }
 
   /** A healthy one, whatever {@link #connect} returns. */
@@ -131,7 +131,7 @@ public class InMemoryFixture implements BrokerFixture {
   /** All that is stored: what the group has is of no matter to it any more. */
   @Override
   public boolean lose(String topic, String group) {
-    return broker.lose(topic, message -> true) > 0;
+    return broker.lose(topic, _ -> true) > 0;
   }
 
   @Override
@@ -176,7 +176,7 @@ public class InMemoryFixture implements BrokerFixture {
             take(subscription, delivery, accepts);
           }
         }
-      } catch (TransportException crashed) {
+      } catch (TransportException _) {
         // What a crashed client says; the test knows.
       } finally {
         ended.countDown();
@@ -208,7 +208,7 @@ public class InMemoryFixture implements BrokerFixture {
       crash(transport);
       try {
         ended.await();
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
     }

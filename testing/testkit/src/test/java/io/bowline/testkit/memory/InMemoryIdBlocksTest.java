@@ -12,6 +12,6 @@ final class InMemoryIdBlocksTest extends IdBlocksConformance {
 
   @Override
   protected IdBlocks open(String counter) {
-    return SHARED.computeIfAbsent(counter, first -> new InMemoryIdBlocks());
+    return SHARED.computeIfAbsent(counter, _ -> new InMemoryIdBlocks());
   }
 }

@@ -15,6 +15,6 @@ final class InMemoryKeyLockTest extends KeyLockConformance {
   @Override
   protected Opened open(String realm, Duration lease) {
     return SeverableLeases.process(
-        stores.computeIfAbsent(realm, first -> new InMemoryLockLeases()), lease);
+        stores.computeIfAbsent(realm, _ -> new InMemoryLockLeases()), lease);
   }
 }

@@ -12,6 +12,6 @@ final class InMemoryWorkerLeasesTest extends WorkerLeasesConformance {
 
   @Override
   protected WorkerLeases open(String name) {
-    return SHARED.computeIfAbsent(name, first -> new InMemoryWorkerLeases());
+    return SHARED.computeIfAbsent(name, _ -> new InMemoryWorkerLeases());
   }
 }

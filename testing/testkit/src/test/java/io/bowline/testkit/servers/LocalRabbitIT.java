@@ -159,7 +159,7 @@ class LocalRabbitIT {
     try {
       Path file = Path.of("/proc", "" + process.pid(), "environ");
       return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
-    } catch (IOException endedOrNotOurs) {
+    } catch (IOException _) {
       return "";
     }
   }

@@ -37,7 +37,7 @@ final class Wire implements AutoCloseable {
     socket.setSoTimeout((int) within.toMillis());
     try {
       return socket.getInputStream().read() >= 0;
-    } catch (SocketTimeoutException silent) {
+    } catch (SocketTimeoutException _) {
       return false;
     }
   }

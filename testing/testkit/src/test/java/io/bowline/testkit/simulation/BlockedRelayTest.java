@@ -37,7 +37,7 @@ final class BlockedRelayTest {
             OutboxStore.class,
             outbox,
             method,
-            (values, original) -> {
+            (_, original) -> {
               if (hangs) {
                 machine.sleepInVirtualTime(Duration.ofHours(1));
               }

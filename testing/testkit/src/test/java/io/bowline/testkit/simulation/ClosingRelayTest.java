@@ -37,9 +37,9 @@ final class ClosingRelayTest {
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
     return Proxies.replacing(
         Transport.class,
-        Proxies.replacing(Transport.class, client, "keepsPipelinedOrder", (values, any) -> false),
+        Proxies.replacing(Transport.class, client, "keepsPipelinedOrder", (_, _) -> false),
         "handOver",
-        (values, original) -> {
+        (_, original) -> {
           if (sendsUntilSilence.getAndDecrement() > 0) {
             time.schedule(machine, Duration.ofMillis(100), new FutureTask<>(original));
           }

@@ -97,7 +97,7 @@ final class CombinationGroup {
               }
               return original.call();
             });
-    retries = replacing(RetryStore.class, store, "queues", (values, original) -> watched);
+    retries = replacing(RetryStore.class, store, "queues", (_, _) -> watched);
   }
 
   private Job excused(String id) {
@@ -112,20 +112,20 @@ final class CombinationGroup {
             BrokerAdmin.class,
             null,
             "backlog",
-            (values, original) ->
+            (_, _) ->
                 Backlog.ofAll(
                     SimulatedBroker.TOPIC,
                     NAME,
                     scenario.broker.unacceptedCount(),
                     Backlog.Quality.EXACT));
     Transport client =
-        replacing(Transport.class, scenario.client(machine), "admin", (values, original) -> admin);
+        replacing(Transport.class, scenario.client(machine), "admin", (_, _) -> admin);
 
     return replacing(
         Transport.class,
         client,
         "subscribe",
-        (values, original) ->
+        (_, original) ->
             replacing(
                 Subscription.class, (Subscription) original.call(), "poll", this::pollLonger));
   }
@@ -172,7 +172,7 @@ final class CombinationGroup {
       case RATE_LIMIT -> builder.rateLimit(PER_SECOND);
       case CIRCUIT_BREAKER ->
           builder.circuitBreaker(CircuitBreaker.after(6).backoff(ofMillis(300), ofSeconds(8)));
-      case BACKLOG_ALARM -> builder.onBacklog(BacklogPolicy.above(30), alert -> {});
+      case BACKLOG_ALARM -> builder.onBacklog(BacklogPolicy.above(30), _ -> {});
       case SHED ->
           builder.shed(
               BacklogPolicy.above(30), message -> message.key().orElse("").endsWith("7"), PARKING);
@@ -201,7 +201,7 @@ final class CombinationGroup {
     Telemetry telemetry =
         scenario.has(Feature.METRICS) ? Telemetry.NONE.meters(meters) : Telemetry.NONE;
     ObservationRegistry registry = ObservationRegistry.create();
-    registry.observationConfig().observationHandler(context -> true);
+    registry.observationConfig().observationHandler(_ -> true);
     return scenario.has(Feature.OBSERVATIONS) ? telemetry.observations(registry) : telemetry;
   }
 
@@ -239,7 +239,7 @@ final class CombinationGroup {
           type,
           store,
           ALL,
-          (values, original) -> {
+          (_, original) -> {
             if (cutOff) {
               throw new IllegalStateException("The database is cut off");
             }
@@ -253,9 +253,9 @@ final class CombinationGroup {
               RetryStore.class,
               retries,
               "queues",
-              (values, original) -> linked(RetryQueues.class, (RetryQueues) original.call()));
+              (_, original) -> linked(RetryQueues.class, (RetryQueues) original.call()));
       return replacing(
-          RetryStore.class, linked, "keys", (values, original) -> linked(StoredKeys.class, stored));
+          RetryStore.class, linked, "keys", (_, _) -> linked(StoredKeys.class, stored));
     }
 
     ReliableConsumer consumer() {
@@ -268,7 +268,7 @@ final class CombinationGroup {
               Transport.class,
               client(machine),
               "subscribe",
-              (values, original) -> {
+              (_, original) -> {
                 joins++;
                 return original.call();
               });

@@ -108,7 +108,7 @@ final class CombinationScenario {
   }
 
   Connected connected(Transport client, SimulatedMachine machine) {
-    return new Connected(client, CONFIG, opened -> {}).machine(machine);
+    return new Connected(client, CONFIG, _ -> {}).machine(machine);
   }
 
   /** Runs work that may wait, and returns when it is done. */
@@ -500,7 +500,7 @@ final class CombinationScenario {
         counts.deadLettered() >= least
             && counts.deadLettered() <= most
             && counts.missing() == LOST
-            && counts.completed() + counts.deadLettered() + LOST == partner.count(job -> true),
+            && counts.completed() + counts.deadLettered() + LOST == partner.count(_ -> true),
         "the gap report says " + counts + " with " + most + " copies");
   }
 
@@ -533,7 +533,7 @@ final class CombinationScenario {
     var _ =
         producer
             .send(job.key == null ? message : message.key(job.key))
-            .whenComplete((receipt, failure) ->
+            .whenComplete((_, failure) ->
                 ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
   }
 

@@ -185,7 +185,7 @@ final class DefaultRetriesTest {
         new TrafficScenario(1, orders, interval)
             .play(
                 setup,
-                (order, now) -> {
+                (order, _) -> {
                   if (order == bad) {
                     throw failure.create.get();
                   }
@@ -513,7 +513,7 @@ final class DefaultRetriesTest {
   @Test
   void shortFailuresBeforeARebalanceRaiseNoAlertUnderALongBackoff() {
     Partner starting =
-        (order, now) -> {
+        (_, now) -> {
           if (now.toSeconds() < 4) {
             throw new ConnectException();
           }

@@ -31,7 +31,7 @@ final class EarlyMember implements Transport {
   private record Early(Subscription real) implements Subscription {
     @Override
     public List<Delivery> poll(int max, Duration timeout) {
-      return poll(max, lane -> max, timeout);
+      return poll(max, _ -> max, timeout);
     }
 
     @Override

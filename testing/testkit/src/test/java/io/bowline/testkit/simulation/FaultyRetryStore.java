@@ -155,7 +155,7 @@ final class FaultyRetryStore {
           Proxy.newProxyInstance(
               type.getClassLoader(),
               new Class<?>[] {type},
-              (proxy, method, values) ->
+              (_, method, values) ->
                   call(method.getName(), () -> method.invoke(target, values))));
     }
 
@@ -222,7 +222,7 @@ final class FaultyRetryStore {
           !versions.containsValue(NO_VERSION)
               && newer.values().stream().anyMatch(lane -> !lane.keys().isEmpty()));
       if (flaw == Flaw.OMITS_ENTERED_KEYS) {
-        newer.replaceAll((lane, all) -> withoutKeys(all));
+        newer.replaceAll((_, all) -> withoutKeys(all));
       }
       return newer;
     }

@@ -36,7 +36,7 @@ final class IdleRelaysTest {
             OutboxStore.class,
             outbox,
             "beat",
-            (values, original) -> {
+            (values, _) -> {
               renewals++;
               lastRenewer = machine;
               return outbox.beat((String) values[0], LEASE);

@@ -32,7 +32,7 @@ final class ModelInbox implements Handler, BatchHandler, HandlerStores.Source, R
             guard ? HandlerStores.Kind.VERSION_GUARD : HandlerStores.Kind.INBOX,
             null,
             new HandlerStores.Database(
-                this, null, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, !guard),
+                this, null, HandlerStores.NO_PURGE, (_, _) -> () -> {}, !guard),
             null);
     this.work = work;
   }

@@ -68,7 +68,7 @@ final class OutboxWriter {
 
   private void append(String key, boolean late) {
     String id = "m" + ++appended;
-    List<String> ofKey = messages.computeIfAbsent(key, any -> new ArrayList<>());
+    List<String> ofKey = messages.computeIfAbsent(key, _ -> new ArrayList<>());
     ofKey.add(id);
     system.ledger.recordSent(id, new SimulationLedger.SentMessage("the outbox", key, ofKey.size()));
     if (time.chance(0.04)) {

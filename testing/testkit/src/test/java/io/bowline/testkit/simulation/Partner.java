@@ -94,7 +94,7 @@ final class Partner {
 
   /** The broker has stored a message in a lane whose order must hold. */
   void keepInOrder(int lane, String id) {
-    List<Job> earlier = lanes.computeIfAbsent(lane, any -> new ArrayList<>());
+    List<Job> earlier = lanes.computeIfAbsent(lane, _ -> new ArrayList<>());
     job(id).earlierInLane = List.copyOf(earlier);
     earlier.add(job(id));
   }

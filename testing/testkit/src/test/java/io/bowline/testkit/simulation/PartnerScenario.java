@@ -94,7 +94,7 @@ final class PartnerScenario {
     return play(
         longest,
         settings,
-        (order, now) -> {
+        (_, now) -> {
           if (!accepts.test(now)) {
             throw new ConnectException("on purpose");
           }
@@ -115,7 +115,7 @@ final class PartnerScenario {
         new Connected(
                 withLongerPolls(new SimulatedTransport(broker, service, network)),
                 ProtectionScenario.CONFIG,
-                opened -> {})
+                _ -> {})
             .machine(service);
     ConsumerBuilder builder =
         new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group")
@@ -138,7 +138,7 @@ final class PartnerScenario {
         Transport.class,
         client,
         "subscribe",
-        (values, subscribe) ->
+        (_, subscribe) ->
             Proxies.replacing(
                 Subscription.class,
                 (Subscription) subscribe.call(),

@@ -143,7 +143,7 @@ final class ProtectionScenario {
   }
 
   private Connected connect(SimulatedMachine machine) {
-    return new Connected(new SimulatedTransport(broker, machine, network), CONFIG, opened -> {})
+    return new Connected(new SimulatedTransport(broker, machine, network), CONFIG, _ -> {})
         .machine(machine);
   }
 

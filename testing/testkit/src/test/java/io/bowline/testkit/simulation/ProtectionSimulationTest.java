@@ -136,7 +136,7 @@ final class ProtectionSimulationTest {
   void aLongOutageCostsOnlyAFewMessagesAnHourAndHealthNamesTheChoice() {
     var result =
         new PartnerScenario(Seed.value(), 5_000, 1)
-            .play(Duration.ofHours(1), consumer -> consumer.maxInMemory(8, 1 << 20), now -> false);
+            .play(Duration.ofHours(1), consumer -> consumer.maxInMemory(8, 1 << 20), _ -> false);
     assertTrue(result.deadLetters() > 0 && result.deadLetters() <= 10, result::toString);
     assertTrue(result.health().contains("giveUpAfter"), result::toString);
   }
@@ -147,7 +147,7 @@ final class ProtectionSimulationTest {
   void anOutageOfTwoHoursCostsNoneOfAMillionOrders() {
     var result =
         new PartnerScenario(Seed.value(), 1_000_000, 100_000)
-            .play(Duration.ofHours(2), consumer -> consumer, now -> false);
+            .play(Duration.ofHours(2), consumer -> consumer, _ -> false);
     assertEquals(0, result.deadLetters());
     assertTrue(result.health().contains("held back"), result::toString);
   }

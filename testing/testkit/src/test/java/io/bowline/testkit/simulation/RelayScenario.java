@@ -197,7 +197,7 @@ final class RelayScenario {
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
     client.enableOrderPreservingRefusals();
     client.refuseAtOnce(message -> writer.isUnacceptable(message.messageId()));
-    Connected connected = new Connected(identified(client), CONFIG, opened -> {}).machine(machine);
+    Connected connected = new Connected(identified(client), CONFIG, _ -> {}).machine(machine);
     ProducerBuilder producer =
         new ProducerBuilder(
             time.chance(0.7) ? connected.telemetry(checkingSends(machine)) : connected, "trades");
@@ -209,8 +209,8 @@ final class RelayScenario {
     Cluster cluster = new Cluster("", Set.of("one"), Set.of("one"));
     BrokerAdmin admin =
         Proxies.replacing(
-            BrokerAdmin.class, null, "cluster", (values, original) -> Optional.of(cluster));
-    return Proxies.replacing(Transport.class, client, "admin", (values, original) -> admin);
+            BrokerAdmin.class, null, "cluster", (_, _) -> Optional.of(cluster));
+    return Proxies.replacing(Transport.class, client, "admin", (_, _) -> admin);
   }
 
   /** A trace shows the moment at which a relay gives a message to its producer. */
@@ -261,7 +261,7 @@ final class RelayScenario {
   private OutboxStore storeSeenBy(SimulatedMachine machine) {
     List<String> local = List.of("name", "lanes", "numbered", "keepsSent", "listen");
     InvocationHandler network =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("placements")) {
             return Optional.of(placements);
           }

@@ -211,7 +211,7 @@ final class RetryBroker {
 
     @Override
     public List<Delivery> poll(int max, Duration timeout) {
-      return poll(max, lane -> max, timeout);
+      return poll(max, _ -> max, timeout);
     }
 
     @Override

@@ -314,7 +314,7 @@ final class RetryScenario {
     Instance(boolean drains, Retry retry) {
       this.drains = drains;
       Connected connected =
-          new Connected(broker.client(machine), CONFIG, opened -> {}).machine(machine);
+          new Connected(broker.client(machine), CONFIG, _ -> {}).machine(machine);
       ConsumerBuilder builder =
           new ConsumerBuilder(connected, SimulatedBroker.TOPIC, GROUP)
               .concurrency(between(1, 4))
@@ -341,7 +341,7 @@ final class RetryScenario {
       while (consumer == null) {
         try {
           consumer = join(builder);
-        } catch (FaultyRetryStore.Failure unreachable) {
+        } catch (FaultyRetryStore.Failure _) {
           machine.sleepInVirtualTime(time.randomDurationUpTo(500));
         }
       }

@@ -226,7 +226,7 @@ final class TrafficScenario {
         new Connected(
                 traffic.queues() == 0 ? client : BatchedLanes.of(client),
                 TransportConfig.of(BrokerAddress.parse("simulated://broker")),
-                opened -> {})
+                _ -> {})
             .machine(service)
             .telemetry(Telemetry.NONE.meters(meters));
     ConsumerBuilder builder = new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group");

@@ -38,7 +38,7 @@ public final class InMemoryAttemptStore implements AttemptStore {
   @Override
   public synchronized void forgive(List<AttemptKey> messages) {
     messages.forEach(message ->
-        attemptsByMessage.computeIfPresent(message, (key, count) -> count > 1 ? count - 1 : null));
+        attemptsByMessage.computeIfPresent(message, (_, count) -> count > 1 ? count - 1 : null));
   }
 
   @Override

@@ -105,7 +105,7 @@ public final class InMemoryBroker {
       killed = true;
       paused = false;
       sendProcessor.cutConnections();
-      removeMembers(member -> true);
+      removeMembers(_ -> true);
     });
   }
 
@@ -175,7 +175,7 @@ public final class InMemoryBroker {
    */
   public void expireMembers(String topic, String group) {
     changeAndSignal(
-        () -> requireTopic(topic).getOrCreateGroup(group).removeMembers(member -> true));
+        () -> requireTopic(topic).getOrCreateGroup(group).removeMembers(_ -> true));
   }
 
   /** The stored messages of a topic, by lane, oldest first. */
@@ -284,7 +284,7 @@ public final class InMemoryBroker {
     while (!isReachable() && !interrupted && deadline - System.nanoTime() > 0) {
       try {
         awaitChange(deadline - System.nanoTime());
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         interrupted = true;
         Thread.currentThread().interrupt();
       }

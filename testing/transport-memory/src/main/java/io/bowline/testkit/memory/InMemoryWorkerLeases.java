@@ -55,7 +55,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
     }
     leasesByWorker.computeIfPresent(
         lease.worker(),
-        (worker, row) ->
+        (_, row) ->
             new WorkerLeaseRow(
                 row.owner,
                 coolDownEndNanos(terms),

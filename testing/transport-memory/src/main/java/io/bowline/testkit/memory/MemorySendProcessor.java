@@ -36,7 +36,7 @@ final class MemorySendProcessor {
   private int sendsToFail;
   private Verdict injectedVerdict = Verdict.UNKNOWN;
   private int sendsToStoreWithoutConfirm;
-  private Predicate<Outgoing> messagesToFailAsOffline = message -> false;
+  private Predicate<Outgoing> messagesToFailAsOffline = _ -> false;
 
   MemorySendProcessor(InMemoryBroker broker) {
     this.broker = broker;
@@ -87,7 +87,7 @@ final class MemorySendProcessor {
             TimeUnit.NANOSECONDS);
     try {
       executor.execute(() -> processSend(sending, timer));
-    } catch (RejectedExecutionException full) {
+    } catch (RejectedExecutionException _) {
       sending.fail(
           Verdict.NOT_STORED, MAX_QUEUED_SENDS + " sends are waiting already; send slower");
     }
@@ -178,7 +178,7 @@ final class MemorySendProcessor {
         && sending.connectionGeneration() == connectionGeneration) {
       try {
         broker.awaitChange(TimeUnit.SECONDS.toNanos(1));
-      } catch (InterruptedException notOurs) {
+      } catch (InterruptedException _) {
         // All clients of the broker share this thread, so an interrupt does not end it.
       }
     }

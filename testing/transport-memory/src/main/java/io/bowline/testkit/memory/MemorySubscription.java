@@ -50,7 +50,7 @@ final class MemorySubscription
 
   @Override
   public List<Delivery> poll(int maxDeliveries, Duration timeout) {
-    return poll(maxDeliveries, lane -> maxDeliveries, timeout);
+    return poll(maxDeliveries, _ -> maxDeliveries, timeout);
   }
 
   @Override
@@ -128,7 +128,7 @@ final class MemorySubscription
   private void awaitChange(long timeoutNanos) {
     try {
       broker.awaitChange(timeoutNanos);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -36,7 +36,7 @@ final class MemoryTopic {
    * Returns the group, creating it if necessary; a new one starts with the oldest stored message.
    */
   MemoryConsumerGroup getOrCreateGroup(String name) {
-    return groups.computeIfAbsent(name, fresh -> new MemoryConsumerGroup(lanes));
+    return groups.computeIfAbsent(name, _ -> new MemoryConsumerGroup(lanes));
   }
 
   /** Creates a group with the messages from this time on, or with none; false if it exists. */

@@ -61,7 +61,7 @@ final class FirstUnreadTimestamps {
   }
 
   private void addPending(OffsetRange range) {
-    pendingRanges.computeIfAbsent(range.partition(), any -> new ArrayDeque<>()).add(range);
+    pendingRanges.computeIfAbsent(range.partition(), _ -> new ArrayDeque<>()).add(range);
   }
 
   private void readPending(Consumer<byte[], byte[]> consumer, Duration timeout) {

@@ -103,7 +103,7 @@ public final class KafkaAdmin
             requestTimeout,
             topic -> newAudit().readTopicSettings(topic),
             PrefetchedTopics.NONE,
-            topic -> false);
+            _ -> false);
     this.growth = Optional.of(growth.apply(provision));
   }
 
@@ -263,7 +263,7 @@ public final class KafkaAdmin
           .ageOf(unread)
           .map(backlog::age)
           .orElse(backlog);
-    } catch (TransportException unreadable) {
+    } catch (TransportException _) {
       return backlog; // the count is worth more than its age
     }
   }
@@ -418,7 +418,7 @@ public final class KafkaAdmin
               offsets
                   .keySet()
                   .forEach(at ->
-                      readers.computeIfAbsent(at.topic(), any -> new TreeSet<>()).add(group)));
+                      readers.computeIfAbsent(at.topic(), _ -> new TreeSet<>()).add(group)));
     }
     Map<String, List<String>> groups = new HashMap<>();
     topics.forEach(topic -> groups.put(topic, List.copyOf(readers.getOrDefault(topic, Set.of()))));

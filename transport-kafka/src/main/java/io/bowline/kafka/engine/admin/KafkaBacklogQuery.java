@@ -166,7 +166,7 @@ final class KafkaBacklogQuery {
     endOffsets.forEach((partition, end) ->
         commits.computeIfPresent(
             partition,
-            (same, commit) ->
+            (_, commit) ->
                 StartPositionResolver.isCommitAheadOfLog(commit, end.leaderEpoch())
                     ? null
                     : commit));

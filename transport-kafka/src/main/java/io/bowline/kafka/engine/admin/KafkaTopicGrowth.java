@@ -180,7 +180,7 @@ public final class KafkaTopicGrowth implements Growable {
                   Integer.parseInt(fields.group(2)),
                   Growth.State.valueOf(fields.group(3))))
           : Optional.empty();
-    } catch (IllegalArgumentException garbled) {
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
   }

@@ -402,7 +402,7 @@ public final class KafkaTopicProvisioner {
   private Optional<TopicDefinition> createWithRetentionOfOriginal(
       TopicDefinition topic, String operation) {
     return Optional.ofNullable(originalByDeadLetterTopic.get(topic.spec.topic()))
-        .filter(original -> topic.storage.retention().isEmpty())
+        .filter(_ -> topic.storage.retention().isEmpty())
         .flatMap(OriginalTopic::retention)
         .filter(time -> exceedsDefaultRetention(time, topic, operation))
         .flatMap(time ->
@@ -445,7 +445,7 @@ public final class KafkaTopicProvisioner {
           .number(TIME_SETTING)
           .filter(millis -> millis >= 0 && millis < time.toMillis())
           .isPresent();
-    } catch (TransportException unreadable) {
+    } catch (TransportException _) {
       return false;
     }
   }

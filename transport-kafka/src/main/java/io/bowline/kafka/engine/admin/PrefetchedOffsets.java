@@ -102,7 +102,7 @@ final class PrefetchedOffsets {
     return backlogs
         .commitsByGroup
         .valueOf(group)
-        .filter(any -> offsets.size() == OffsetKind.values().length)
+        .filter(_ -> offsets.size() == OffsetKind.values().length)
         .flatMap(commits -> clusterId.map(id -> new GroupOffsets(id, commits, offsets)));
   }
 
@@ -114,7 +114,7 @@ final class PrefetchedOffsets {
     Backlogs read =
         new Backlogs(
             PrefetchedAnswers.fetch(
-                List.of(CLUSTER), requestTimeout, one -> any -> lookups.clusterId()),
+                List.of(CLUSTER), requestTimeout, _ -> _ -> lookups.clusterId()),
             PrefetchedAnswers.fetch(groups, requestTimeout, lookups::commitsForAllTopics),
             new EnumMap<>(OffsetKind.class));
     for (OffsetKind kind : List.of(OffsetKind.OLDEST, OffsetKind.END, OffsetKind.STABLE_END)) {
@@ -148,7 +148,7 @@ final class PrefetchedOffsets {
         some ->
             admin
                     .get()
-                    .listOffsets(some.stream().collect(Collectors.toMap(one -> one, any -> since)))
+                    .listOffsets(some.stream().collect(Collectors.toMap(one -> one, _ -> since)))
                 ::partitionResult);
   }
 

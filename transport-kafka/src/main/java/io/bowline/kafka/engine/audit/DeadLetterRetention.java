@@ -40,8 +40,8 @@ public final class DeadLetterRetention {
       TopicOrBrokerConfig settings, TopicOrBrokerConfig ofOriginal) {
     return KafkaTopicChecks.retentionOf(settings)
         .value()
-        .filter(time -> settings.isSetForTopic(TIME_SETTING))
-        .filter(time -> !settings.number(TIME_SETTING).equals(ofOriginal.number(TIME_SETTING)))
+        .filter(_ -> settings.isSetForTopic(TIME_SETTING))
+        .filter(_ -> !settings.number(TIME_SETTING).equals(ofOriginal.number(TIME_SETTING)))
         .filter(time -> time.compareTo(TopicAudit.FOR_EVER) < 0);
   }
 

@@ -70,7 +70,7 @@ public final class BatchedAdminLookups {
     this.admin = admin;
     this.timeoutMillis = KafkaClientSettings.toPositiveMillis(timeout);
     this.pace = pace;
-    clusterIdBatcher = createBatcher(one -> any -> askForClusterId());
+    clusterIdBatcher = createBatcher(_ -> _ -> askForClusterId());
     topicBatcher = createBatcher(this::askForTopics);
     settingsBatcher = createBatcher(this::askForSettings);
     commitBatcher = createBatcher(this::askForCommits);
@@ -166,7 +166,7 @@ public final class BatchedAdminLookups {
       Set<GroupPartition> keys) {
     Map<String, List<TopicPartition>> byGroup = new HashMap<>();
     keys.forEach(
-        key -> byGroup.computeIfAbsent(key.group, any -> new ArrayList<>()).add(key.partition));
+        key -> byGroup.computeIfAbsent(key.group, _ -> new ArrayList<>()).add(key.partition));
     Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
     byGroup.forEach((group, some) ->
         wanted.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(some)));

@@ -132,7 +132,7 @@ public final class ClientMetrics {
   }
 
   private CounterTracker retryCountOf(String topic) {
-    return retryCountsByTopic.computeIfAbsent(topic, first -> new CounterTracker());
+    return retryCountsByTopic.computeIfAbsent(topic, _ -> new CounterTracker());
   }
 
   /** Whether a login or TLS handshake of the client with these metrics has ever failed. */

@@ -59,12 +59,12 @@ final class ConnectionProperties {
   static Map<String, String> normalize(BrokerAddress address, Map<String, String> userProperties) {
     Map<String, String> clean = SettingTextCleaner.cleanValues(userProperties);
     clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));
-    clean.computeIfPresent(SECURITY_PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
+    clean.computeIfPresent(SECURITY_PROTOCOL, (_, value) -> value.toUpperCase(Locale.ROOT));
     clean.computeIfPresent(
         SASL_MECHANISM,
-        (name, value) ->
+        (_, value) ->
             value.matches(STANDARD_MECHANISMS_REGEX) ? value.toUpperCase(Locale.ROOT) : value);
-    clean.computeIfPresent(JAAS_CONFIG, (name, value) -> normalizeJaas(value));
+    clean.computeIfPresent(JAAS_CONFIG, (_, value) -> normalizeJaas(value));
     clean.put(
         BOOTSTRAP_SERVERS,
         String.join(

@@ -255,7 +255,7 @@ public final class KafkaClientSettings {
     if (!userProperties.containsKey("linger.ms")) {
       settings.put("linger.ms", 1); // else the first of the relay's messages is sent alone
     }
-    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + producerNumber);
+    settings.computeIfPresent("client.id", (_, id) -> id + "-outbox-" + producerNumber);
     return settings;
   }
 
@@ -271,7 +271,7 @@ public final class KafkaClientSettings {
     settings.put("max.request.size", largest);
     settings.put("buffer.memory", largest);
     settings.put("linger.ms", 0);
-    settings.computeIfPresent("client.id", (name, id) -> id + "-" + codec);
+    settings.computeIfPresent("client.id", (_, id) -> id + "-" + codec);
     return settings;
   }
 
@@ -291,7 +291,7 @@ public final class KafkaClientSettings {
       bytes =
           Math.max(
               bytes, Long.parseLong(userProperties.getOrDefault("fetch.max.bytes", "0").trim()));
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
     return new ReadAheadLimits(
@@ -423,7 +423,7 @@ public final class KafkaClientSettings {
    */
   public Map<String, Object> forBackgroundAdmin() {
     Map<String, Object> settings = forAdmin();
-    settings.computeIfPresent("client.id", (name, id) -> id + "-checks");
+    settings.computeIfPresent("client.id", (_, id) -> id + "-checks");
     return settings;
   }
 
@@ -432,7 +432,7 @@ public final class KafkaClientSettings {
     try {
       return Optional.ofNullable(settings.get(name))
           .map(value -> Duration.ofMillis(Long.parseLong(value.toString().trim())));
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       return Optional.empty();
     }
   }

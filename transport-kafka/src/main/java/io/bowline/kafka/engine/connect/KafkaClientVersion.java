@@ -46,7 +46,7 @@ public final class KafkaClientVersion {
       if (file != null) {
         about.load(file);
       }
-    } catch (IOException unreadable) {
+    } catch (IOException _) {
       return "unknown";
     }
     return about.getProperty("version", "unknown");

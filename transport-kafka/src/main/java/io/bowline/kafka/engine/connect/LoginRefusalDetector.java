@@ -63,7 +63,7 @@ public final class LoginRefusalDetector {
     var _ =
         brokerQuery
             .get()
-            .whenComplete((answer, trouble) -> {
+            .whenComplete((_, trouble) -> {
               queryInFlight.set(false);
               onQueryEnded.accept(trouble == null ? null : KafkaAdminCalls.unwrapCause(trouble));
             });

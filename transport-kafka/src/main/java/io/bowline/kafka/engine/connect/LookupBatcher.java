@@ -104,7 +104,7 @@ public final class LookupBatcher<K, V> {
     Map<K, CompletableFuture<V>> answers = new HashMap<>();
     synchronized (this) {
       for (K key : keys) {
-        answers.put(key, unsentLookups.computeIfAbsent(key, any -> new CompletableFuture<>()));
+        answers.put(key, unsentLookups.computeIfAbsent(key, _ -> new CompletableFuture<>()));
       }
     }
     sendIfDue();
@@ -141,7 +141,7 @@ public final class LookupBatcher<K, V> {
         timerScheduled = true;
       }
       return true;
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException _) {
       return false;
     }
   }
@@ -153,7 +153,7 @@ public final class LookupBatcher<K, V> {
   private void sendBatch(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
     var _ =
         CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))
-            .whenComplete((answer, failure) -> onFirstAnswer.run());
+            .whenComplete((_, _) -> onFirstAnswer.run());
     try {
       Function<K, KafkaFuture<V>> answers = batchSender.apply(batch.keySet());
       batch.forEach((key, answer) -> forwardResult(answers.apply(key), answer));

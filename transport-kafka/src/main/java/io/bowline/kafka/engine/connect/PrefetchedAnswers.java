@@ -73,9 +73,9 @@ public final class PrefetchedAnswers<K, V> {
         answers.put(key, answer);
       }
       return true;
-    } catch (TimeoutException late) {
+    } catch (TimeoutException _) {
       return false;
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

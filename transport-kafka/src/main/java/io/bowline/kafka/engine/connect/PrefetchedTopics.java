@@ -41,7 +41,7 @@ public record PrefetchedTopics(
         descriptions,
         PrefetchedAnswers.fetch(existing, timeout, lookups::settings),
         PrefetchedAnswers.fetch(
-            List.of(CLUSTER), timeout, one -> any -> admin.get().describeCluster().nodes()));
+            List.of(CLUSTER), timeout, _ -> _ -> admin.get().describeCluster().nodes()));
   }
 
   /** Returns the brokers, or asks for them if they were not prefetched. */

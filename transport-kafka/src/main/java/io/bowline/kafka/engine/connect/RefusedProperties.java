@@ -91,7 +91,7 @@ final class RefusedProperties {
   }
 
   private static Map.Entry<String, Rule> refuseAlways(String name, String reason) {
-    return allowIf(name, value -> false, reason);
+    return allowIf(name, _ -> false, reason);
   }
 
   private static Map.Entry<String, Rule> allowOnlyClass(String name, Class<?> allowedClass) {
@@ -111,7 +111,7 @@ final class RefusedProperties {
   private static boolean isAtMost(String value, int limit) {
     try {
       return Integer.parseInt(value) <= limit;
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException _) {
       // The value is passed on, since the client's own error for it is clearer.
       return true;
     }

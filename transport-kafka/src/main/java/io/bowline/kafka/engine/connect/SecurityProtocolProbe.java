@@ -143,7 +143,7 @@ public final class SecurityProtocolProbe {
   private static int readFirstByte(Socket socket) throws IOException {
     try {
       return socket.getInputStream().read();
-    } catch (SocketException reset) {
+    } catch (SocketException _) {
       return -1;
     }
   }
@@ -168,7 +168,7 @@ public final class SecurityProtocolProbe {
       int size = in.readInt();
       int correlation = in.readInt();
       return size >= 6 && correlation == 1 ? in.readShort() : NOT_A_BROKER;
-    } catch (EOFException | SocketException closed) {
+    } catch (EOFException | SocketException _) {
       return NOT_A_BROKER;
     }
   }

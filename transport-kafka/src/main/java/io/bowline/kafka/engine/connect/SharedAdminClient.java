@@ -159,7 +159,7 @@ public final class SharedAdminClient implements Supplier<Admin> {
     synchronized (this) {
       timer.shutdown();
     }
-    closeReplacedClients(all -> true);
+    closeReplacedClients(_ -> true);
     closeClient(client, timeout);
   }
 

@@ -53,7 +53,7 @@ public final class TopicOrBrokerConfig {
   public Optional<Long> number(String name) {
     try {
       return text(name).map(Long::parseLong);
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException _) {
       return Optional.empty();
     }
   }

@@ -27,7 +27,7 @@ public final class UninterruptibleCalls {
         try {
           call.run();
           return;
-        } catch (InterruptException e) {
+        } catch (InterruptException _) {
           LOG.debug("Positioning a lane was interrupted, and is repeated");
         }
       }

@@ -204,7 +204,7 @@ final class AssignedLaneTracker {
 
   /** All that has to be committed. */
   Map<TopicPartition, OffsetAndMetadata> committableOffsets() {
-    return collectOffsets(progress -> true);
+    return collectOffsets(_ -> true);
   }
 
   /** What a periodic commit at this time is to carry. */

@@ -44,8 +44,8 @@ final class ByteLimitingDeserializer implements Deserializer<byte[]> {
   public byte @Nullable [] deserialize(String topic, Headers headers, byte @Nullable [] value) {
     if (value != null && value.length > SMALL_VALUE_BYTES) {
       for (Header header : headers) {
-        var unusedName = header.key();
-        var unusedValue = header.value();
+        var _ = header.key();
+        var _ = header.value();
       }
     }
     return deserialize(topic, value);

@@ -46,7 +46,7 @@ final class ConsumerPositionReader {
       Consumer<byte[], byte[]> consumer, TopicPartition partition) {
     try {
       return OptionalLong.of(consumer.position(partition, Duration.ZERO));
-    } catch (TimeoutException notReadYet) {
+    } catch (TimeoutException _) {
       return OptionalLong.empty();
     }
   }

@@ -108,7 +108,7 @@ public final class NewLaneFences {
       return true;
     }
     FenceWait waiting =
-        fencesByLane.computeIfAbsent(record.partition(), lane -> new FenceWait(fence));
+        fencesByLane.computeIfAbsent(record.partition(), _ -> new FenceWait(fence));
     if (!waiting.parentFinished
         && finishedOffsetsByParent.getOrDefault(fence.parent(), 0L)
             < waiting.requiredParentOffset) {

@@ -174,7 +174,7 @@ final class OffsetCommitter {
     Runnable committed = lanes.createCommitCallback(offsets);
     try {
       consumer.commitAsync(
-          offsets, (ignored, failure) -> onCommitCompleted(offsets, committed, failure, now));
+          offsets, (_, failure) -> onCommitCompleted(offsets, committed, failure, now));
     } catch (RuntimeException e) {
       onCommitCompleted(offsets, committed, e, now);
     }

@@ -151,7 +151,7 @@ final class PollFailureTracker {
     LaneFailure failure =
         failuresByLane.computeIfAbsent(
             lane,
-            any -> new LaneFailure(describeFailureAt(offset, cause), parseLane(cause).isPresent()));
+            _ -> new LaneFailure(describeFailureAt(offset, cause), parseLane(cause).isPresent()));
     failure.retriedSinceNanos = now + failure.backoff.recordFailure(now);
     return failure.reason;
   }

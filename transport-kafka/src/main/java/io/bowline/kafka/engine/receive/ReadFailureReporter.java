@@ -110,7 +110,7 @@ final class ReadFailureReporter {
     boolean arriving = recordsArrived && now - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
     return topicMonitor
         .lastLookupFailure()
-        .filter(why -> !arriving)
+        .filter(_ -> !arriving)
         .or(() -> pollFailures.describeGeneralFailure(now))
         .or(() -> describeJoinFailure(now));
   }
@@ -127,7 +127,7 @@ final class ReadFailureReporter {
   private static String formatLaneFailures(Map<Integer, String> reasonsByLane) {
     Map<String, List<Integer>> byCause = new LinkedHashMap<>();
     new TreeMap<>(reasonsByLane)
-        .forEach((lane, why) -> byCause.computeIfAbsent(why, any -> new ArrayList<>()).add(lane));
+        .forEach((lane, why) -> byCause.computeIfAbsent(why, _ -> new ArrayList<>()).add(lane));
     List<String> parts = new ArrayList<>();
     List<Integer> others = new ArrayList<>();
     byCause.forEach((why, some) -> {

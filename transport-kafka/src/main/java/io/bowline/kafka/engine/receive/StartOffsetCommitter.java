@@ -146,7 +146,7 @@ public final class StartOffsetCommitter {
           try {
             member.commitSync(start, timeout);
             return true;
-          } catch (RebalanceInProgressException | CommitFailedException again) {
+          } catch (RebalanceInProgressException | CommitFailedException _) {
             // The next poll joins the group again.
           }
         }

@@ -79,7 +79,7 @@ public final class UnreadableLaneDetector {
     Map<Integer, String> reasons = new HashMap<>();
     positions.forEach((lane, position) -> {
       IdleLaneState silence =
-          idleStateByLane.computeIfAbsent(lane, any -> new IdleLaneState(position, now));
+          idleStateByLane.computeIfAbsent(lane, _ -> new IdleLaneState(position, now));
       applyFinishedLookup(silence, now);
       if (silence.pendingEndOffset == null && now - silence.nextLookupNanos >= 0) {
         due.add(lane);

@@ -72,7 +72,7 @@ public final class CompressingSender implements AutoCloseable {
     void start() {
       try {
         executor.execute(this::handOver);
-      } catch (RejectedExecutionException e) {
+      } catch (RejectedExecutionException _) {
         failBecauseClosed();
       }
     }
@@ -135,7 +135,7 @@ public final class CompressingSender implements AutoCloseable {
     try {
       Class.forName("com.github.luben.zstd.Zstd");
       return true;
-    } catch (ClassNotFoundException | LinkageError missing) {
+    } catch (ClassNotFoundException | LinkageError _) {
       return false;
     }
   }

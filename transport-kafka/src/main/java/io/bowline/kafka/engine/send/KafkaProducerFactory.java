@@ -59,11 +59,11 @@ public final class KafkaProducerFactory {
    */
   private synchronized Map<String, Object> settingsWithUniqueClientId(boolean largeBatches) {
     Map<String, Object> chosen = settings.forProducer();
-    chosen.computeIfPresent("client.id", (name, id) -> id + clientIdSuffix);
+    chosen.computeIfPresent("client.id", (_, id) -> id + clientIdSuffix);
     if (firstProducerHasLargeBatches == null) {
       firstProducerHasLargeBatches = largeBatches;
     } else if (firstProducerHasLargeBatches != largeBatches) {
-      chosen.computeIfPresent("client.id", (name, id) -> id + "-2");
+      chosen.computeIfPresent("client.id", (_, id) -> id + "-2");
     }
     return chosen;
   }

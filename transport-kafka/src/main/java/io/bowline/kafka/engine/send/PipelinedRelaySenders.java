@@ -129,7 +129,7 @@ public final class PipelinedRelaySenders {
   }
 
   private TopicState getOrCreateTopic(String name) {
-    return topics.computeIfAbsent(name, first -> new TopicState());
+    return topics.computeIfAbsent(name, _ -> new TopicState());
   }
 
   private synchronized LaneState registerLane(
@@ -140,7 +140,7 @@ public final class PipelinedRelaySenders {
     int index = brokerIds.indexOf(broker) % MAX_BROKERS_WITH_OWN_SENDERS;
     return topic.lanes.computeIfAbsent(
         laneNumber,
-        first -> {
+        _ -> {
           largeBatchEligibleLanesByBroker[index] += takesLargeBatches ? 1 : 0;
           return new LaneState(index, takesLargeBatches);
         });

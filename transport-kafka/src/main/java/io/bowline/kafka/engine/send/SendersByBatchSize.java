@@ -59,7 +59,7 @@ public final class SendersByBatchSize {
 
   private int largeBatchLaneCount(String topic) {
     Integer known = largeBatchLanesByTopic.get(topic);
-    return known != null ? known : largeBatchLanesByTopic.computeIfAbsent(topic, first -> 0);
+    return known != null ? known : largeBatchLanesByTopic.computeIfAbsent(topic, _ -> 0);
   }
 
   boolean hasTopic(String topic) {

@@ -233,7 +233,7 @@ final class KafkaSecurityIT {
   private static List<Boolean> succeeded(Stream<CompletableFuture<?>> lookups) {
     List<CompletableFuture<?>> started = lookups.toList();
     return started.stream()
-        .map(one -> one.handle((answer, failure) -> failure == null).join())
+        .map(one -> one.handle((_, failure) -> failure == null).join())
         .toList();
   }
 
@@ -374,7 +374,7 @@ final class KafkaSecurityIT {
           () ->
               transport
                   .send(PlainKafka.message(own, 0, "k", "b"))
-                  .handle((receipt, failure) -> receipt != null)
+                  .handle((receipt, _) -> receipt != null)
                   .join();
       PlainKafka.await(stores);
       PlainKafka.await(() -> isStored(transport));
@@ -413,8 +413,8 @@ final class KafkaSecurityIT {
     AtomicInteger read = new AtomicInteger();
     try (Transport transport = Transports.open(config)) {
       ReliableConsumer consumer =
-          new ConsumerBuilder(new Connected(transport, config, opened -> {}), topic, group)
-              .start(message -> read.incrementAndGet());
+          new ConsumerBuilder(new Connected(transport, config, _ -> {}), topic, group)
+              .start(_ -> read.incrementAndGet());
       PlainKafka.await(() -> read.get() > 0);
       assertEquals(List.of(), producerThreads(reader));
       consumer.close(Patience.limit());
@@ -497,7 +497,7 @@ final class KafkaSecurityIT {
       ReliableConsumer failing =
           owner
               .consumer(spec, own)
-              .start(message -> {
+              .start(_ -> {
                 throw new Unprocessable("not yet");
               });
       PlainKafka.await(() -> kafka.plain.end(dead, 0) == 1);
@@ -507,7 +507,7 @@ final class KafkaSecurityIT {
       DeadLetterSummary all = looker.replay(dead, own).summary(Patience.limit());
       assertEquals(1, all.letters());
       assertTrue(all.complete() && String.valueOf(all.trouble()).contains(reader), all::toString);
-      assertEquals(1, looker.replay(dead, own).read(Patience.limit(), letter -> {}).letters());
+      assertEquals(1, looker.replay(dead, own).read(Patience.limit(), _ -> {}).letters());
       TransportException refused =
           assertThrows(
               TransportException.class, () -> looker.replay(dead, own).all().run(Patience.limit()));
@@ -548,7 +548,7 @@ final class KafkaSecurityIT {
           ReliableProducer producer =
               new ProducerBuilder(
                       new Connected(
-                          writer, kafka.at(LocalKafkaListener.TLS, Map.of()), opened -> {}),
+                          writer, kafka.at(LocalKafkaListener.TLS, Map.of()), _ -> {}),
                       "shop")
                   .open()) {
         producer.send(Message.to(own).key("user-7").text("needs no right to the group")).join();
@@ -690,7 +690,7 @@ final class KafkaSecurityIT {
 
   private boolean isStored(Transport transport) {
     CompletableFuture<Receipt> send = transport.send(PlainKafka.message(topic, 0, "k", "b"));
-    return send.handle((receipt, failure) -> receipt != null).join();
+    return send.handle((receipt, _) -> receipt != null).join();
   }
 
   private TransportException failure(CompletableFuture<Receipt> send) {

@@ -68,7 +68,7 @@ final class KafkaTopicGrowthIT extends GrowthConformance {
         PlainKafka kafka = new PlainKafka(address)) {
       BrokerAdmin admin = bowline.admin();
       admin.ensure(topic);
-      admin.grow(topic.topic(), 4, Duration.ZERO, (growth, left) -> {});
+      admin.grow(topic.topic(), 4, Duration.ZERO, (_, _) -> {});
       assertEquals(List.of(), admin.groups(topic.topic()));
 
       String group = KafkaTopicGrowth.growthRecordGroupOf(topic.topic());
@@ -102,7 +102,7 @@ final class KafkaTopicGrowthIT extends GrowthConformance {
           .open()
           .send(message.text("paid"))
           .join();
-      before.admin().grow(topic, 2, Duration.ZERO, (growth, left) -> {});
+      before.admin().grow(topic, 2, Duration.ZERO, (_, _) -> {});
     }
     try (Bowline bowline = Patience.connect(address)) {
       assertEquals(

@@ -54,7 +54,7 @@ public final class ReleasedGrowthWriter {
             topic,
             2,
             Duration.ZERO,
-            (growth, left) -> {
+            (growth, _) -> {
               if (growth.state() == Growth.State.MOVING && lines.isEmpty()) {
                 sendToEachKey(bowline, topic, "2");
                 OffsetAndMetadata state =

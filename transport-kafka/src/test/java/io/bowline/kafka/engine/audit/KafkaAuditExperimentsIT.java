@@ -315,7 +315,7 @@ final class KafkaAuditExperimentsIT {
         () ->
             transport
                 .send(PlainKafka.message(topic, 0, "other", "first"))
-                .handle((receipt, failure) -> failure == null)
+                .handle((_, failure) -> failure == null)
                 .join());
     for (int i = 0; i < MESSAGES; i++) {
       get(transport.send(PlainKafka.message(topic, 0, "key", text)));

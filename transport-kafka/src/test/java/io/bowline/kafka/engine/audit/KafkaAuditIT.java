@@ -95,7 +95,7 @@ final class KafkaAuditIT {
     try {
       return bowline.audit(topic).findings(Status.PASS).stream()
           .anyMatch(one -> one.check().name().equals("leaders"));
-    } catch (TransportException notYet) {
+    } catch (TransportException _) {
       return false;
     }
   }
@@ -414,7 +414,7 @@ final class KafkaAuditIT {
     once.put(List.of(safe), List.of(missing));
     once.put(List.of(settingsOf(safe)), List.of(settingsOf(missing)));
     InvocationHandler late =
-        (proxy, method, sent) -> {
+        (_, method, sent) -> {
           if (sent != null && once.containsKey(sent[0])) {
             sent[0] = once.remove(sent[0]);
           }

@@ -50,7 +50,7 @@ final class KafkaRefusedAuditIT {
   @EnumSource(names = {"INVALID_REQUEST", "UNKNOWN_SERVER_ERROR", "CLUSTER_AUTHORIZATION_FAILED"})
   void withWarnNoRefusedRequestEndsTheAudit(Errors error) throws Exception {
     AtomicInteger untilRefusal = new AtomicInteger();
-    try (Bowline bowline = connectRefusing(error, request -> untilRefusal.decrementAndGet() == 0)) {
+    try (Bowline bowline = connectRefusing(error, _ -> untilRefusal.decrementAndGet() == 0)) {
       int refused = 0;
       do {
         untilRefusal.set(++refused);
@@ -91,7 +91,7 @@ final class KafkaRefusedAuditIT {
     Object shared = field(bowline.admin(), "admin").get(bowline.admin());
     Object real = field(shared, "client").get(shared);
     InvocationHandler handler =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           Object result = method.invoke(real, arguments);
           if (method.getName().matches("(describe|list).*") && refuses.test(method.getName())) {
             failFuturesOf(result, error);
@@ -116,7 +116,7 @@ final class KafkaRefusedAuditIT {
         field.set(result, failed);
       } else if (field.get(result) instanceof Map<?, ?> futures) {
         Map<Object, Object> replaced = new HashMap<>(futures);
-        replaced.replaceAll((key, future) -> failed);
+        replaced.replaceAll((_, _) -> failed);
         field.set(result, replaced);
       }
     }

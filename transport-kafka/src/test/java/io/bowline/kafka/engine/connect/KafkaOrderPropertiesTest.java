@@ -64,18 +64,18 @@ final class KafkaOrderPropertiesTest {
                     this::open,
                     config,
                     LoginRefusalDetector.NONE,
-                    topic -> {},
+                    _ -> {},
                     null,
                     System::nanoTime));
         ReliableProducer producer =
-            new ProducerBuilder(new Connected(transport, config, opened -> {}), "shop")
+            new ProducerBuilder(new Connected(transport, config, _ -> {}), "shop")
                 .retry(Retry.forever().backoff(Duration.ofNanos(1), Duration.ofMillis(1)))
                 .deadline(Patience.limit().multipliedBy(3))
                 .open()) {
       List<CompletableFuture<Receipt>> sends = new ArrayList<>();
       for (int i = 0; i < MESSAGES; i++) {
         String key = "k" + random.nextInt(KEYS);
-        sent.computeIfAbsent(key, fresh -> new ArrayList<>()).add(i);
+        sent.computeIfAbsent(key, _ -> new ArrayList<>()).add(i);
         sends.add(producer.send(Message.to("orders").key(key).text(Integer.toString(i))));
         if (i >= 500) {
           sends.get(i - 500).join();
@@ -95,7 +95,7 @@ final class KafkaOrderPropertiesTest {
   private synchronized void store(ProducerRecord<byte[], byte[]> message) {
     if (message.key() != null) { // watermarks have none
       firstStored
-          .computeIfAbsent(new String(message.key(), UTF_8), key -> new LinkedHashSet<>())
+          .computeIfAbsent(new String(message.key(), UTF_8), _ -> new LinkedHashSet<>())
           .add(Integer.parseInt(new String(message.value(), UTF_8)));
     }
   }

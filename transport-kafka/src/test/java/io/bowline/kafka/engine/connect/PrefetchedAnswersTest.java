@@ -37,7 +37,7 @@ final class PrefetchedAnswersTest {
         PrefetchedAnswers.fetch(
             List.of("silent", "missing", "forbidden", "healthy"),
             Duration.ofMillis(4),
-            keys -> key -> answers.getOrDefault(key, alone));
+            _ -> key -> answers.getOrDefault(key, alone));
     assertSame(alone, fetched.getOrAsk("silent", () -> alone));
     assertSame(alone, fetched.getOrAsk("missing", () -> alone));
     assertSame(answers.get("forbidden"), fetched.getOrAsk("forbidden", () -> alone));
@@ -63,7 +63,7 @@ final class PrefetchedAnswersTest {
         Duration.ofMillis(4),
         keys -> {
           requestSizes.add(keys.size());
-          return key -> answer;
+          return _ -> answer;
         });
   }
 }

@@ -28,7 +28,7 @@ final class SecurityProtocolProbeTest {
     while (!router.isClosed()) {
       try {
         router.accept().close();
-      } catch (IOException closed) {
+      } catch (IOException _) {
         return;
       }
     }

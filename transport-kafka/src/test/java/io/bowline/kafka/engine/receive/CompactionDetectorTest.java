@@ -18,7 +18,7 @@ final class CompactionDetectorTest {
   private CompletableFuture<Optional<String>> policy = policy("delete");
   private int requests;
   private final CompactionDetector compaction =
-      new CompactionDetector(this::request, lane -> completedFuture(false), "prices");
+      new CompactionDetector(this::request, _ -> completedFuture(false), "prices");
   private long now;
   private long offset;
 

@@ -89,7 +89,7 @@ final class KafkaSubscriptionTest {
       SubscriptionSpec spec, LaneListener listener, ScriptedConsumer... clients) {
     Iterator<ScriptedConsumer> next = List.of(clients).iterator();
     return new KafkaSubscription(
-        values -> next.next(),
+        _ -> next.next(),
         spec,
         ReadAheadLimits.forGuaranteedBytes(ReadAheadLimits.FETCH_BYTES, 2),
         new MemoryBudget().fixedQuota(32 << 20),
@@ -97,13 +97,13 @@ final class KafkaSubscriptionTest {
         Duration.ofSeconds(1),
         watch,
         broker,
-        new UnreadableLaneDetector(lanes -> Map.of()),
+        new UnreadableLaneDetector(_ -> Map.of()),
         new CompactionDetector(
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
-            lane -> CompletableFuture.completedFuture(false),
+            _ -> CompletableFuture.completedFuture(false),
             "orders"),
         new ClockSetBackDetector(clockMillis::get, Duration.ofSeconds(45)),
-        parent -> new CompletableFuture<>());
+        _ -> new CompletableFuture<>());
   }
 
   @BeforeEach
@@ -194,7 +194,7 @@ final class KafkaSubscriptionTest {
     }
     for (int offset = 0; offset < 1_000; offset++) {
       rarely.accept(rarely.poll(1, PATIENCE).getFirst());
-      rarely.poll(1, lane -> 0, Duration.ZERO);
+      rarely.poll(1, _ -> 0, Duration.ZERO);
     }
     assertTrue(client.commits <= 1, client.commits + " commits");
     assertEquals(List.of(), rarely.poll(10, Duration.ZERO));
@@ -260,7 +260,7 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 256, LARGE);
     pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
     subscription.poll(63, PATIENCE);
-    subscription.poll(9, lane -> 0, Duration.ZERO);
+    subscription.poll(9, _ -> 0, Duration.ZERO);
     pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
     subscription.poll(1, PATIENCE);
     pollWithoutRoomUntil(() -> consumer.paused().isEmpty());
@@ -286,7 +286,7 @@ final class KafkaSubscriptionTest {
   @Test
   void theClientIsNotEmptiedBeyondTheShareOfALaneThatWaits() {
     returnInParts(10, 64);
-    subscription.poll(1, lane -> 0, Duration.ZERO);
+    subscription.poll(1, _ -> 0, Duration.ZERO);
     assertEquals(256, consumer.position(LANE_0));
   }
 
@@ -294,7 +294,7 @@ final class KafkaSubscriptionTest {
   void theClientKeepsWhatWouldHaveToBeFetchedAgain() {
     returnInParts(1, 500);
     consumer.schedulePollTask(() -> store(LANE_1, 0, 500, LARGE));
-    subscription.poll(1, lane -> 0, Duration.ZERO);
+    subscription.poll(1, _ -> 0, Duration.ZERO);
     assertEquals(List.of(500L, 0L), List.of(consumer.position(LANE_0), consumer.position(LANE_1)));
   }
 
@@ -307,7 +307,7 @@ final class KafkaSubscriptionTest {
 
   private void pollWithoutRoomUntil(BooleanSupplier holds) {
     PlainKafka.await(() -> {
-      assertEquals(List.of(), subscription.poll(9, lane -> 0, Duration.ZERO));
+      assertEquals(List.of(), subscription.poll(9, _ -> 0, Duration.ZERO));
       return holds.getAsBoolean();
     });
   }
@@ -341,7 +341,7 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 3);
     for (int i = 0; i < 3; i++) {
       subscription.accept(subscription.poll(1, PATIENCE).getFirst());
-      subscription.poll(1, lane -> 0, SHORT);
+      subscription.poll(1, _ -> 0, SHORT);
     }
     assertEquals(1, consumer.unanswered.size());
     assertEquals(offset(LANE_0, 1), consumer.lastCommit);
@@ -412,7 +412,7 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 1);
     subscription.accept(subscription.poll(1, PATIENCE).getFirst());
     consumer.commitFailures.add(GroupAuthorizationException.forGroupId("billing"));
-    assertThrows(TransportException.class, () -> subscription.poll(1, lane -> 0, PATIENCE));
+    assertThrows(TransportException.class, () -> subscription.poll(1, _ -> 0, PATIENCE));
   }
 
   @Test
@@ -487,11 +487,11 @@ final class KafkaSubscriptionTest {
   @Test
   void aLossByRetentionIsReportedAfterTheRecordsBeforeIt() {
     store(LANE_0, 0, 1);
-    subscription.poll(9, lane -> 0, SHORT);
+    subscription.poll(9, _ -> 0, SHORT);
     broker.oldest = 5;
     consumer.setPollException(new OffsetOutOfRangeException(Map.of(LANE_0, 1L)));
-    subscription.poll(9, lane -> 0, Duration.ZERO);
-    subscription.poll(9, lane -> 0, Duration.ZERO);
+    subscription.poll(9, _ -> 0, Duration.ZERO);
+    subscription.poll(9, _ -> 0, Duration.ZERO);
     assertEquals(List.of("0/0"), places(subscription.poll(9, PATIENCE)));
     assertEquals(List.of("assigned [0, 1]"), lanes.heard);
     subscription.poll(9, Duration.ZERO);

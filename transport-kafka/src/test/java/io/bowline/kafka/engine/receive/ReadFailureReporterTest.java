@@ -32,7 +32,7 @@ final class ReadFailureReporterTest {
   private final PollFailureTracker polls = new PollFailureTracker("t");
   private final ReadFailureReporter failures =
       new ReadFailureReporter(
-          watch, positions, polls, new UnreadableLaneDetector(lanes -> Map.of()), "t of g");
+          watch, positions, polls, new UnreadableLaneDetector(_ -> Map.of()), "t of g");
 
   private String at(long now) {
     return failures.describe(Map.of(0, 0L), now).orElse("");
@@ -68,10 +68,10 @@ final class ReadFailureReporterTest {
     broker.failure = new TimeoutException("no coordinator");
     positions.onAssigned(1, 0);
     positions.onAssigned(2, 0);
-    positions.resolveStarts(0, lane -> false);
+    positions.resolveStarts(0, _ -> false);
     assertTrue(at(0).matches("lanes 1, 2: the look-up of the position fails.*no coordinator.*"));
     broker.failure = null;
-    positions.resolveStarts(SECOND, lane -> false);
+    positions.resolveStarts(SECOND, _ -> false);
     assertEquals("", at(SECOND));
   }
 
@@ -87,7 +87,7 @@ final class ReadFailureReporterTest {
   @Test
   void aFailedLaneRestsLongerEachTimeAndIsReportedUntilItNoLongerFails() {
     KafkaException seen = new KafkaException("Error when fetching offset 4 for partition t-0");
-    assertEquals(OptionalInt.of(0), polls.findFailedLane(seen, lane -> true));
+    assertEquals(OptionalInt.of(0), polls.findFailedLane(seen, _ -> true));
     polls.recordLaneFailure(0, 4, seen, 0);
     assertFalse(polls.isBackingOff(1, 0));
     assertFalse(polls.isBackingOff(0, SECOND));
@@ -108,7 +108,7 @@ final class ReadFailureReporterTest {
   @Test
   void theLaneOfAnErrorIsFoundByReadingEachAlone() {
     Error seen = new UnsatisfiedLinkError("no snappyjava");
-    assertEquals(OptionalInt.empty(), polls.findFailedLane(seen, lane -> true));
+    assertEquals(OptionalInt.empty(), polls.findFailedLane(seen, _ -> true));
     polls.startFailingLaneSearch(List.of(0, 1, 2), 0);
     long now = PollFailureTracker.FIRST_PROBE_DURATION_NANOS;
     assertEquals(
@@ -116,7 +116,7 @@ final class ReadFailureReporterTest {
     polls.recordLaneFailure(1, 0, seen, now);
     assertFalse(polls.isBackingOff(2, now), "the search continues");
     assertFalse(polls.isBackingOff(0, 2 * now), "the search is over");
-    assertEquals(OptionalInt.of(1), polls.findFailedLane(seen, lane -> true));
+    assertEquals(OptionalInt.of(1), polls.findFailedLane(seen, _ -> true));
     polls.startFailingLaneSearch(List.of(1, 2), 2 * now);
     assertTrue(polls.isBackingOff(1, 2 * now), "a known failure would end each search");
   }

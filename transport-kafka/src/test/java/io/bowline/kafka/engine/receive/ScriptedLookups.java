@@ -36,6 +36,6 @@ final class ScriptedLookups implements Function<Set<Integer>, Map<Integer, LaneS
             failure == null ? completedFuture(Optional.ofNullable(commit)) : failedFuture(failure),
             completedFuture(
                 new LaneStartLookup.PartitionLogState(oldest, Optional.of(leaderEpoch))));
-    return lanes.stream().collect(Collectors.toMap(lane -> lane, lane -> lookup));
+    return lanes.stream().collect(Collectors.toMap(lane -> lane, _ -> lookup));
   }
 }

@@ -33,7 +33,7 @@ final class StartPositionResolverTest {
 
   private List<LaneStart> next() {
     now += SubscribedTopicMonitor.ID_RECHECK_INTERVAL_NANOS;
-    return positions.resolveStarts(now, lane -> false);
+    return positions.resolveStarts(now, _ -> false);
   }
 
   private void createAgain() {

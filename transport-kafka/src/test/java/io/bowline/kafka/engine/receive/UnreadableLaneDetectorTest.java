@@ -20,7 +20,7 @@ final class UnreadableLaneDetectorTest {
   private int requests;
   private long now;
   private final UnreadableLaneDetector silent =
-      new UnreadableLaneDetector(lanes -> {
+      new UnreadableLaneDetector(_ -> {
         requests++;
         return Map.of(0, end);
       });

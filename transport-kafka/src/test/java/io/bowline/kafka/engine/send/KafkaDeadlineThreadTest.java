@@ -24,7 +24,7 @@ final class KafkaDeadlineThreadTest {
             ScriptedProducer::new,
             Patience.config("kafka://127.0.0.1"),
             LoginRefusalDetector.NONE,
-            topic -> {},
+            _ -> {},
             null,
             System::nanoTime);
     try {

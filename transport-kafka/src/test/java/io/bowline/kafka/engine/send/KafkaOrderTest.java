@@ -98,7 +98,7 @@ final class KafkaOrderTest {
     CompletableFuture<Receipt> second = fixture.send("b");
     CompletableFuture<Receipt> third = fixture.send("c");
     List<CompletableFuture<Receipt>> meanwhile = new ArrayList<>();
-    unused = second.whenComplete((receipt, failure) -> meanwhile.add(fixture.send("d")));
+    unused = second.whenComplete((_, _) -> meanwhile.add(fixture.send("d")));
     fixture.producer().errorNext(new NetworkException("cut"));
     assertEquals(Verdict.NOT_STORED, failure(third).verdict());
     assertEquals(Verdict.NOT_STORED, failure(meanwhile.getFirst()).verdict());
@@ -209,7 +209,7 @@ final class KafkaOrderTest {
     first.answer = null;
     var unused = fixture.send("c");
     // The thread of the deadlines forgets ended sends at any time.
-    unused = given.whenComplete((r, failure) -> fixture.sender.checkDeadlines());
+    unused = given.whenComplete((_, _) -> fixture.sender.checkDeadlines());
     first.errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertTrue(first.closed(), "it would store c without a");
   }
@@ -221,7 +221,7 @@ final class KafkaOrderTest {
     CompletableFuture<Integer> openedMeanwhile =
         fixture
             .send("a")
-            .handle((receipt, failure) -> {
+            .handle((_, _) -> {
               first.errorNext(new OutOfOrderSequenceException("5 after 3"));
               await(KafkaOrderTest::nothingIsDisposing);
               var _ = fixture.send("b");

@@ -53,15 +53,15 @@ final class KafkaSenderRouterTest {
   private final AtomicLong now = new AtomicLong();
   private final KafkaSenderRouter senders =
       new KafkaSenderRouter(
-          events -> createPair(large),
-          events -> createPair(producers.largeBatchProducerSupplier()),
+          _ -> createPair(large),
+          _ -> createPair(producers.largeBatchProducerSupplier()),
           new PipelinedRelaySenders(
               (number, largeBatches) ->
                   new KafkaSender(
                       producers.pipelinedRelayProducerSupplier(number, largeBatches),
                       config,
                       LoginRefusalDetector.NONE,
-                      topic -> {},
+                      _ -> {},
                       null,
                       System::nanoTime),
               topic -> !topic.equals("limited")),
@@ -73,10 +73,10 @@ final class KafkaSenderRouterTest {
             producers::openWithDefaultBatches,
             config,
             LoginRefusalDetector.NONE,
-            topic -> {},
+            _ -> {},
             null,
             System::nanoTime),
-        new KafkaSender(ofLarge, config, LoginRefusalDetector.NONE, topic -> {}, null, now::get),
+        new KafkaSender(ofLarge, config, LoginRefusalDetector.NONE, _ -> {}, null, now::get),
         topic -> !topic.equals("limited"));
   }
 

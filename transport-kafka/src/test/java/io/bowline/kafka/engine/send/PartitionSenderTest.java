@@ -130,7 +130,7 @@ final class PartitionSenderTest {
   void theLastQuarterOfTheBufferIsLeftToLanesThatHaveNothingInIt() {
     fixture.openLane();
     fixture.producer().roomInBuffer = 200;
-    IntStream.range(0, 100).mapToObj(i -> fixture.send("a", 2, 4_000)).forEach(send -> {});
+    IntStream.range(0, 100).mapToObj(_ -> fixture.send("a", 2, 4_000)).forEach(_ -> {});
     var _ = fixture.send("h", 1);
     assertEquals("0" + "a".repeat(7) + "h", fixture.producer().sent());
     fixture.producer().roomInBuffer = 1_000;
@@ -146,7 +146,7 @@ final class PartitionSenderTest {
     byte[] body = new byte[1 << 20];
     Outgoing large = new Outgoing("m", "orders", 2, "key", Map.of(), body);
     List<CompletableFuture<Receipt>> sends =
-        IntStream.range(0, 40).mapToObj(i -> fixture.sender.send(large)).toList();
+        IntStream.range(0, 40).mapToObj(_ -> fixture.sender.send(large)).toList();
     assertFalse(sends.get(30).isDone());
     assertEquals(Verdict.NOT_STORED, failure(sends.get(39)).verdict());
     var _ = fixture.send("a", 1);

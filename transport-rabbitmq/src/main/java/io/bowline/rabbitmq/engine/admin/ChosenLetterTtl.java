@@ -35,7 +35,7 @@ final class ChosenLetterTtl {
     return Stream.concat(
             Stream.ofNullable(queue.arguments().get("x-" + TTL_SETTING)),
             Stream.ofNullable(queue.policy().get(TTL_SETTING))
-                .filter(ttl -> ofGroup.stream().allMatch(own -> own.policy().isEmpty())))
+                .filter(_ -> ofGroup.stream().allMatch(own -> own.policy().isEmpty())))
         .filter(Number.class::isInstance)
         .map(millis -> Duration.ofMillis(((Number) millis).longValue()))
         .min(Comparator.naturalOrder());

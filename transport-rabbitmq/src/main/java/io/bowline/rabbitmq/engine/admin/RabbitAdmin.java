@@ -368,7 +368,7 @@ public final class RabbitAdmin
   public boolean isOnlyGroup(String topic, String group) {
     try {
       return groups(topic).equals(List.of(group));
-    } catch (TransportException notListed) {
+    } catch (TransportException _) {
       return false;
     }
   }

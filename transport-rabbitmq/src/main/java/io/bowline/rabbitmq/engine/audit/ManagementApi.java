@@ -453,7 +453,7 @@ final class ManagementApi {
     } catch (VirtualHostPolicies.Undecided undecided) {
       return Fact.unknown(
           String.valueOf(undecided.getMessage()), "see by hand which policy applies");
-    } catch (IllegalArgumentException unreadable) {
+    } catch (IllegalArgumentException _) {
       return Fact.unknown(
           "the management API's answer about " + subject + " is not understood",
           CHECK_ADDRESS_ADVICE);
@@ -462,7 +462,7 @@ final class ManagementApi {
           "the management API did not answer when asked for %s (%s)"
               .formatted(subject, unreachable.getClass().getSimpleName()),
           CHECK_ADDRESS_ADVICE);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Fact.unknown("the wait for the management API was interrupted", "try again");
     }

@@ -65,7 +65,7 @@ final class ManagementClient {
     apiBaseUrl = address.replaceFirst("/?$", "/api/");
     try {
       requestTemplate = HttpRequest.newBuilder(URI.create(apiBaseUrl));
-    } catch (IllegalArgumentException invalid) {
+    } catch (IllegalArgumentException _) {
       // The cause is left out, since it quotes the address and any secret in it.
       throw new IllegalArgumentException(
           UNDERSCORE_IN_HOST.matcher(address).matches()
@@ -175,7 +175,7 @@ final class ManagementClient {
     try {
       return answer.get(
           request.timeout().orElseThrow().multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException late) {
+    } catch (TimeoutException _) {
       throw new HttpTimeoutException("The answer did not end");
     } catch (ExecutionException failed) {
       throw failed.getCause() instanceof IOException cause

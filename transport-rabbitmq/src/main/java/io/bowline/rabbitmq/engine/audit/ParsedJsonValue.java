@@ -22,7 +22,7 @@ record ParsedJsonValue(@Nullable Object value) {
   static ParsedJsonValue parse(String json) {
     try {
       return new ParsedJsonValue(JsonParser.any().from(json));
-    } catch (JsonParserException | StackOverflowError invalid) { // the parser has no limit of depth
+    } catch (JsonParserException | StackOverflowError _) { // the parser has no limit of depth
       throw new IllegalArgumentException("The answer is no JSON");
     }
   }

@@ -98,8 +98,8 @@ final class RabbitQueueChecks {
         checkQueueType(),
         checkDurable(),
         checkReplicaCount(),
-        checkOverflow(queue -> true),
-        checkMessageTtl(queue -> true),
+        checkOverflow(_ -> true),
+        checkMessageTtl(_ -> true),
         checkExpires(),
         checkDeliveryLimit(),
         checkDelayedRetry(),
@@ -288,7 +288,7 @@ final class RabbitQueueChecks {
   private Finding checkExpires() {
     return checkNoExpiry(
         "expires",
-        queue -> true,
+        _ -> true,
         "An unused queue is kept.",
         "A queue that is not used for that time is deleted with its messages.");
   }

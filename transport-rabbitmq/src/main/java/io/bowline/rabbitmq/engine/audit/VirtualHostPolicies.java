@@ -145,7 +145,7 @@ record VirtualHostPolicies(
     }
     try {
       return Pattern.compile(pattern).matcher(name).find();
-    } catch (PatternSyntaxException invalid) {
+    } catch (PatternSyntaxException _) {
       throw new Undecided(foreign);
     }
   }

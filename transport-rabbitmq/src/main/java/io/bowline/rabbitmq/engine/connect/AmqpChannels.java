@@ -108,7 +108,7 @@ public final class AmqpChannels implements AutoCloseable {
   public static void abort(Channel channel) {
     try {
       channel.abort();
-    } catch (IOException | AlreadyClosedException e) {
+    } catch (IOException | AlreadyClosedException _) {
       // The channel is closed already.
     }
   }

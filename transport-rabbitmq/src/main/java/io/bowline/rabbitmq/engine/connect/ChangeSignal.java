@@ -51,7 +51,7 @@ public final class ChangeSignal {
         left = signalled.awaitNanos(left);
       }
       return true;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     } finally {

@@ -121,7 +121,7 @@ public final class RabbitConnections {
           new RefreshingCredentialsProvider(present, settings::login);
       try {
         ConnectionWithSocket opened = connectToHost(host, role, writes, login);
-        opened.connection().addShutdownListener(reason -> login.close());
+        opened.connection().addShutdownListener(_ -> login.close());
         return opened;
       } catch (IOException | TimeoutException | ShutdownSignalException e) {
         login.close();

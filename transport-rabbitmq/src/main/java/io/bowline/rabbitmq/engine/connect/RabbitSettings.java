@@ -340,7 +340,7 @@ public final class RabbitSettings {
       if (value >= min && value <= max) {
         return value;
       }
-    } catch (NumberFormatException notANumber) {
+    } catch (NumberFormatException _) {
       // The error is reported below without the value, which may be meant for another property.
     }
     throw invalidSettingFailure("'" + name + "' must be a whole number from " + min + " to " + max);

@@ -194,8 +194,8 @@ public final class ConsumeChannel {
             queue,
             "bowline-" + name + "-" + lane,
             target.membersQueue(),
-            (consumer, message) -> onDelivery(lane, message),
-            consumer -> onConsumerCancelled(lane));
+            (_, message) -> onDelivery(lane, message),
+            _ -> onConsumerCancelled(lane));
     ConsumerReplacementRule replacement = kind.consumerReplacement(serverVersion);
     if (replacement == ConsumerReplacementRule.IF_ALONE
         && !(target.hasOneConsumerPerLane() && source.isOnlyMember())) {
@@ -434,7 +434,7 @@ public final class ConsumeChannel {
    * nothing. Returns false if the broker did not answer.
    */
   boolean collectRedeliveries() {
-    return forEachLane((lane, consumer, now) -> consumer.collectRedeliveries(now));
+    return forEachLane((_, consumer, now) -> consumer.collectRedeliveries(now));
   }
 
   private interface LaneAction {
@@ -694,7 +694,7 @@ public final class ConsumeChannel {
    * With a single active consumer, this one waits behind it, and disappears with the channel.
    */
   private void awaitQueueBarrier(String queue) throws IOException {
-    channel.basicConsume(queue, false, (consumer, message) -> {}, consumer -> {});
+    channel.basicConsume(queue, false, (_, _) -> {}, _ -> {});
   }
 
   /**
@@ -711,7 +711,7 @@ public final class ConsumeChannel {
       if (channel.isOpen()) {
         deliveryTags.flushAcks(channel::basicAck);
       }
-    } catch (IOException | AlreadyClosedException e) {
+    } catch (IOException | AlreadyClosedException _) {
       // Without these acknowledgements, accepted messages are redelivered, as after every lost
       // connection.
     }

@@ -98,7 +98,7 @@ public final class DeadLetterExchangeSender {
       Delivery message, String queue, QueueTraits kind, RejectAction reject) {
     return CompletableFuture.runAsync(
         () -> copyOrReject(message, queue, requireRoute(queue, kind), reject),
-        executorsByQueue.computeIfAbsent(queue, any -> newOnDemandExecutor()));
+        executorsByQueue.computeIfAbsent(queue, _ -> newOnDemandExecutor()));
   }
 
   private DeadLetterRoute requireRoute(String queue, QueueTraits kind) {
@@ -200,7 +200,7 @@ public final class DeadLetterExchangeSender {
     try {
       AtomicBoolean returned = new AtomicBoolean();
       // The broker returns an unroutable message before it confirms it.
-      channel.addReturnListener(unroutable -> returned.set(true));
+      channel.addReturnListener(_ -> returned.set(true));
       channel.confirmSelect();
       channel.basicPublish(
           route.exchange(),

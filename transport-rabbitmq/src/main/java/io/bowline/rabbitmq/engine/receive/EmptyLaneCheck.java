@@ -62,7 +62,7 @@ final class EmptyLaneCheck implements QueueInspection.Member {
           .answer
           .completeOnTimeout(Set.of(), ANSWER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .join();
-    } catch (IOException | ShutdownSignalException | TransportException unknown) {
+    } catch (IOException | ShutdownSignalException | TransportException _) {
       return Set.of();
     }
   }

@@ -64,7 +64,7 @@ final class GroupMemberCounter {
       } finally {
         AmqpChannels.abort(asking);
       }
-    } catch (IOException | ShutdownSignalException | TransportException unknown) {
+    } catch (IOException | ShutdownSignalException | TransportException _) {
       return false;
     }
   }
@@ -94,7 +94,7 @@ final class GroupMemberCounter {
     Channel joining = null;
     try {
       joining = AmqpChannels.open(connection);
-      joining.basicConsume(membersQueue, true, (consumer, message) -> {}, consumer -> {});
+      joining.basicConsume(membersQueue, true, (_, _) -> {}, _ -> {});
     } catch (IOException | RuntimeException e) {
       if (joining != null) {
         AmqpChannels.abort(joining);
@@ -118,7 +118,7 @@ final class GroupMemberCounter {
     CompletableFuture<Integer> waiting = pendingMemberCount;
     if (waiting != null && waiting.isDone()) {
       pendingMemberCount = null;
-      return waiting.exceptionally(failure -> 0).join();
+      return waiting.exceptionally(_ -> 0).join();
     }
     Channel current = channel;
     long now = System.nanoTime();
@@ -138,7 +138,7 @@ final class GroupMemberCounter {
               command.getMethod() instanceof AMQP.Queue.DeclareOk counted
                   ? counted.getConsumerCount()
                   : 0);
-    } catch (IOException | AlreadyClosedException e) {
+    } catch (IOException | AlreadyClosedException _) {
       // The connection has ended, which the lanes' channels notice too.
       return null;
     }

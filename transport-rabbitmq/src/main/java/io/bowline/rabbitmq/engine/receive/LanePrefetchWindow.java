@@ -213,7 +213,7 @@ final class LanePrefetchWindow {
     unsettledCount--;
     if (delivery.requeueCount() > 0) {
       redeliveriesByFailureCount.computeIfPresent(
-          delivery.failureCount(), (failures, n) -> n > 1 ? n - 1 : null);
+          delivery.failureCount(), (_, n) -> n > 1 ? n - 1 : null);
     }
   }
 

@@ -110,7 +110,7 @@ final class QueueAvailabilityProbe {
             return;
           }
         }
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }
     }
@@ -122,7 +122,7 @@ final class QueueAvailabilityProbe {
           Channel channel = AmqpChannels.open(own.connection());
           channel.basicQos(1);
           for (String queue : queues) {
-            channel.basicConsume(queue, false, (consumer, message) -> {}, consumer -> {});
+            channel.basicConsume(queue, false, (_, _) -> {}, _ -> {});
           }
           return true;
         } finally {

@@ -66,7 +66,7 @@ final class QueueDeletionReporter {
   void clearEarlierDeletion() {
     try {
       earlierDeletion
-          .filter(record -> earlierDeletionReported)
+          .filter(_ -> earlierDeletionReported)
           .ifPresent(QueueDeletionRecord::clear);
     } catch (TransportException failure) {
       log.debug("The deletion of {} will be reported again", target.queue(0), failure);

@@ -80,9 +80,9 @@ final class RequeueLossCheck {
       } finally {
         AmqpChannels.abort(asking);
       }
-    } catch (IOException | ShutdownSignalException e) {
+    } catch (IOException | ShutdownSignalException _) {
       // Lanes that could not be counted are judged by their known delivery limits.
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     return missing;

@@ -91,7 +91,7 @@ final class PublishChannel {
           true,
           RabbitMessageConverter.toAmqpProperties(message, publication.route().headers()),
           message.body());
-    } catch (AlreadyClosedException e) {
+    } catch (AlreadyClosedException _) {
       // Nothing was written: the client checks that the channel is open before it writes the
       // first byte.
       sendingLane.requeueUnwritten(publication, this);

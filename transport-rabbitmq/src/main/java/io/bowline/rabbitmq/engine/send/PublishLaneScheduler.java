@@ -112,7 +112,7 @@ final class PublishLaneScheduler {
           left = changed.awaitNanos(left);
         }
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       // The interrupt is ignored: only closing ends the publishing thread, on which callbacks
       // of callers may have run.
     } finally {

@@ -212,7 +212,7 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
         RabbitSend letter = first;
         lane.pauseForLookUp();
         replayQueueCheckExecutor.execute(
-            () -> runLookUpAndResume(lane, name -> deadLetterQueues.checkReplayQueue(letter)));
+            () -> runLookUpAndResume(lane, _ -> deadLetterQueues.checkReplayQueue(letter)));
         break;
       }
       first.setRoute(deadLetterQueues.chooseRoute(first.message(), topic, type));

@@ -229,7 +229,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
       }
       return !ownerHasCopy(letter, owner)
           && lacking.computeIfAbsent(
-              owner, unseen -> ensureQueuesIfLettersMissed(owner, read != null));
+              owner, _ -> ensureQueuesIfLettersMissed(owner, read != null));
     };
   }
 

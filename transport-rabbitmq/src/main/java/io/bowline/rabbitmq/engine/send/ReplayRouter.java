@@ -76,7 +76,7 @@ final class ReplayRouter {
             .or(() -> mapping.queueOfTopic(group.topic()));
     if (named.isPresent()) {
       targetsByReplayGroup.put(
-          group.replayGroup(), new ReplayTarget(RoutingStrategy.QUEUE, lane -> named.get()));
+          group.replayGroup(), new ReplayTarget(RoutingStrategy.QUEUE, _ -> named.get()));
     } else {
       targetsByReplayGroup.put(
           group.replayGroup(), new ReplayTarget(chooseAndBindRouting(group), group::queue));

@@ -53,7 +53,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
     headers.remove(RabbitMessageConverter.DELIVERY_COUNT_HEADER);
     headers.remove(RabbitMessageConverter.ACQUIRED_COUNT_HEADER);
-    key.ifPresent(only -> headers.remove("CC"));
+    key.ifPresent(_ -> headers.remove("CC"));
     Map<String, Object> death =
         new HashMap<>(
             Map.of(

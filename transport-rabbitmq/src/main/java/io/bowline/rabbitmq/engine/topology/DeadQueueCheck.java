@@ -73,7 +73,7 @@ public final class DeadQueueCheck {
     }
     channel.basicQos(1);
     try {
-      channel.basicConsume(queue, false, (consumer, message) -> {}, consumer -> {});
+      channel.basicConsume(queue, false, (_, _) -> {}, _ -> {});
       return false;
     } catch (IOException | ShutdownSignalException e) {
       // Any other failure, such as a missing right to read, says nothing about the queue.

@@ -560,7 +560,7 @@ public final class GroupQueueProvisioner {
    * Does not create a deleted queue on a foreign exchange again, because its bindings are unknown.
    */
   private void refuseToRecreateForeignQueue(String queue, boolean exists) {
-    boolean ours = createdHereByQueue.computeIfAbsent(queue, unseen -> !exists);
+    boolean ours = createdHereByQueue.computeIfAbsent(queue, _ -> !exists);
     if (!exists && !ours) {
       throw new TransportException(
           Verdict.REFUSED,

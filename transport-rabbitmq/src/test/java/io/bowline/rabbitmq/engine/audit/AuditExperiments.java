@@ -27,9 +27,9 @@ import org.junit.jupiter.api.TestInstance;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class AuditExperiments {
-  static final Harm FILL = (topic, expectsLoss) -> topic.fill();
+  static final Harm FILL = (topic, _) -> topic.fill();
   static final Harm IDLE = (topic, expectsLoss) -> topic.fill().idle(expectsLoss);
-  static final Harm CRASHES = (topic, expectsLoss) -> topic.fill().crashConsumers();
+  static final Harm CRASHES = (topic, _) -> topic.fill().crashConsumers();
 
   private static final String LIMITED = "delivery-limit=2 dead-letter-exchange=LETTERS";
   private static final String AT_LEAST_ONCE = LIMITED + " dead-letter-strategy=at-least-once";

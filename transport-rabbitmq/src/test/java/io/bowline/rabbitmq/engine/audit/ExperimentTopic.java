@@ -195,7 +195,7 @@ final class ExperimentTopic implements AutoCloseable {
   ExperimentTopic startConsumer() throws Exception {
     Connection connection = connect(address);
     runningConsumer = Optional.of(connection);
-    connection.createChannel().basicConsume(queue, false, (tag, message) -> {}, tag -> {});
+    connection.createChannel().basicConsume(queue, false, (_, _) -> {}, _ -> {});
     return this;
   }
 
@@ -231,7 +231,7 @@ final class ExperimentTopic implements AutoCloseable {
     String id = UUID.randomUUID().toString();
     Outgoing message = new Outgoing(id, name, 0, "k", Map.of(), new byte[MESSAGE_BYTES]);
     boolean confirmed =
-        transport.send(message).handle((receipt, failure) -> failure == null).join();
+        transport.send(message).handle((_, failure) -> failure == null).join();
     if (confirmed) {
       missing.add(id);
     }
@@ -287,14 +287,14 @@ final class ExperimentTopic implements AutoCloseable {
     channel.basicConsume(
         queue,
         false,
-        (tag, message) -> {
+        (_, message) -> {
           String id = message.getProperties().getMessageId();
           if (acknowledge || id.startsWith(MARKER_PREFIX)) {
             channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
           }
           ids.add(id);
         },
-        tag -> {});
+        _ -> {});
     String marker = publishMarker(channel, queue, 0);
     Patience.until("the marker arrives", () -> ids.contains(marker), () -> ids);
     return ids;
@@ -329,7 +329,7 @@ final class ExperimentTopic implements AutoCloseable {
   private void tryOnChannel(ChannelAction action) {
     try {
       onChannel(action);
-    } catch (IOException | ShutdownSignalException unavailable) {
+    } catch (IOException | ShutdownSignalException _) {
       // Such a queue yields no messages.
     } catch (Exception e) {
       throw new IllegalStateException(e);

@@ -36,7 +36,7 @@ final class RabbitOldestAuditExperimentsIT extends AuditExperiments {
   Stream<DynamicTest> lossesOfVersion3AreFoundAndRemedied() {
     assumeTrue(server.origin().contains("RabbitMQ 3."));
     Harm restart =
-        (topic, expectsLoss) -> {
+        (topic, _) -> {
           topic.fill();
           server.kill();
           server.start();

@@ -35,7 +35,7 @@ final class RabbitQueueChecksTest {
   private static Finding finding(
       String name, String version, Reach deadLetters, RabbitQueueInfo... queues) {
     return new RabbitQueueChecks(
-            "t", Fact.of(List.of(queues)), Fact.of(version), queue -> deadLetters)
+            "t", Fact.of(List.of(queues)), Fact.of(version), _ -> deadLetters)
         .checkAll().stream()
             .filter(one -> one.check().name().equals(name))
             .findFirst()
@@ -219,7 +219,7 @@ final class RabbitQueueChecksTest {
     RabbitQueueInfo letters = queueWith("message-ttl=" + Duration.ofDays(days).toMillis());
     RabbitQueueChecks checks =
         new RabbitQueueChecks(
-            "t", Fact.of(List.of(letters)), Fact.of("4.3.6"), queue -> Reach.NONE);
+            "t", Fact.of(List.of(letters)), Fact.of("4.3.6"), _ -> Reach.NONE);
     assertEquals(warnings, checks.checkAsDeadLetterQueues(Set.of()).size());
   }
 
@@ -230,7 +230,7 @@ final class RabbitQueueChecksTest {
             "t",
             Fact.of(List.of(queueWith("max-length=5"))),
             Fact.of("4.3.6"),
-            queue -> Reach.NONE);
+            _ -> Reach.NONE);
     List<Finding> findings =
         List.of(
             checks.checkAll().getFirst(),

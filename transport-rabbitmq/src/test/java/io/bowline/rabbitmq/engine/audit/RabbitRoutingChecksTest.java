@@ -31,7 +31,7 @@ final class RabbitRoutingChecksTest {
     ExchangeRouter router =
         new ExchangeRouter(
             name -> Fact.of(Optional.ofNullable(exchanges.get(name))),
-            name -> Fact.of(Optional.empty()),
+            _ -> Fact.of(Optional.empty()),
             () -> Fact.of(List.of()));
     return new RabbitRoutingChecks("orders", new TopicLayout(1, true), router)
         .deadLetterReach(new RabbitQueueInfo(BILLING, "quorum", true, Map.of(), policy, List.of()));

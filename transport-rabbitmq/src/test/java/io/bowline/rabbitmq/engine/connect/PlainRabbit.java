@@ -135,7 +135,7 @@ public final class PlainRabbit implements PlainClient {
     try {
       String tag =
           channel.basicConsume(
-              queue, true, (consumer, message) -> got.add(message), consumer -> {});
+              queue, true, (_, message) -> got.add(message), _ -> {});
       Patience.until("a message", () -> !got.isEmpty());
       channel.basicCancel(tag);
     } catch (IOException e) {

@@ -175,7 +175,7 @@ public final class RabbitEnvironment implements AutoCloseable {
     try {
       result(send);
       return true;
-    } catch (TransportException e) {
+    } catch (TransportException _) {
       return false;
     }
   }
@@ -231,7 +231,7 @@ public final class RabbitEnvironment implements AutoCloseable {
 
     private void write(String what, Set<Integer> some) {
       entries.add(what + " " + some);
-      lanes.computeIfAbsent(what, none -> new TreeSet<>()).addAll(some);
+      lanes.computeIfAbsent(what, _ -> new TreeSet<>()).addAll(some);
     }
   }
 

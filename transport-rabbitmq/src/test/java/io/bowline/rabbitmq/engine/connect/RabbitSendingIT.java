@@ -188,7 +188,7 @@ final class RabbitSendingIT {
     env.confirmed(message);
     CompletableFuture<Delivery> arrived = new CompletableFuture<>();
     String queue = RabbitNames.queue(env.topic(), "g", 0);
-    env.plain().basicConsume(queue, true, (tag, delivery) -> arrived.complete(delivery), tag -> {});
+    env.plain().basicConsume(queue, true, (_, delivery) -> arrived.complete(delivery), _ -> {});
     Delivery got = arrived.join();
     BasicProperties properties = got.getProperties();
     assertEquals("hello", new String(got.getBody(), UTF_8));
@@ -334,6 +334,6 @@ final class RabbitSendingIT {
   }
 
   private static boolean succeeded(CompletableFuture<Void> work) {
-    return work.handle((nothing, failure) -> failure == null).join();
+    return work.handle((_, failure) -> failure == null).join();
   }
 }

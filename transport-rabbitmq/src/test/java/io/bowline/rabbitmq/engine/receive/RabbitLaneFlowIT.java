@@ -61,7 +61,7 @@ final class RabbitLaneFlowIT {
       assertEquals(ids(1, 0, 100), ids(take(member, 100, lane -> lane == 0 ? 0 : 7)));
       Patience.until(
           "the paused lane has its first prefetch", () -> ready(0) == 92, () -> ready(0));
-      assertEquals(ids(0, 8, 100), ids(take(member, 92, lane -> 5)));
+      assertEquals(ids(0, 8, 100), ids(take(member, 92, _ -> 5)));
     }
   }
 
@@ -76,7 +76,7 @@ final class RabbitLaneFlowIT {
       // Each round is accepted backwards, and with holes after the first two. The last messages
       // are prefetched but never taken.
       for (int round = 0; round < 10; round++) {
-        List<Delivery> taken = take(member, 50, lane -> 5);
+        List<Delivery> taken = take(member, 50, _ -> 5);
         for (int i = taken.size() - 1; i >= 0; i--) {
           if (round < 2 || i % 7 != 3) {
             assertTrue(member.accept(taken.get(i)));
@@ -90,7 +90,7 @@ final class RabbitLaneFlowIT {
         () -> ready(0) + ready(1) == unprocessed.size(),
         () -> ready(0) + ready(1));
     try (Subscription next = subscribe(env.transport())) {
-      assertEquals(unprocessed, new TreeSet<>(ids(take(next, unprocessed.size(), lane -> 500))));
+      assertEquals(unprocessed, new TreeSet<>(ids(take(next, unprocessed.size(), _ -> 500))));
     }
   }
 
@@ -99,12 +99,12 @@ final class RabbitLaneFlowIT {
     env.ensure(1);
     send(0, 17, 10);
     try (Subscription member = subscribe(env.transport())) {
-      Delivery first = take(member, 1, lane -> 1).getFirst();
+      Delivery first = take(member, 1, _ -> 1).getFirst();
       Patience.until("the first prefetch is used up", () -> ready(0) == 1, () -> ready(0));
       assertTrue(member.accept(first));
       Patience.until(
           "the acknowledgement has made room for the last message",
-          () -> member.poll(1, lane -> 0, WAIT).isEmpty() && ready(0) == 0);
+          () -> member.poll(1, _ -> 0, WAIT).isEmpty() && ready(0) == 0);
     }
   }
 
@@ -113,7 +113,7 @@ final class RabbitLaneFlowIT {
     env.ensure(2);
     send(0, 3, 4 << 20);
     try (Subscription member = subscribe(env.transport())) {
-      assertTrue(take(member, 1, lane -> 1).getFirst().size() > 4 << 20);
+      assertTrue(take(member, 1, _ -> 1).getFirst().size() > 4 << 20);
       send(1, 300, 10);
       for (int held = 0; held < 300; held++) {
         assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(1));
@@ -129,7 +129,7 @@ final class RabbitLaneFlowIT {
     send(0, 2_100, 10);
     try (Subscription member = subscribe(env.transport())) {
       int most = isRabbitMq3() ? 1_000 : 2_000;
-      List<Delivery> held = take(member, 500, lane -> 500);
+      List<Delivery> held = take(member, 500, _ -> 500);
       assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
       Patience.until(
           "the limit is reached",
@@ -157,7 +157,7 @@ final class RabbitLaneFlowIT {
     try (Subscription member = subscribe(env.transport())) {
       earlier.close();
       send(0, 1_010, 10);
-      take(member, 1_000, lane -> 500);
+      take(member, 1_000, _ -> 500);
       assertEquals(
           Optional.of("its fixed prefetch of 1,000 messages is used up"),
           TransportCapabilityLookup.lanePausing(member).laneLimit(0));
@@ -188,7 +188,7 @@ final class RabbitLaneFlowIT {
       env.plain().queueDeclare(queue(1), false, true, false, Map.of());
       awaitFailure(member, "lanes [1] cannot be consumed: 405");
       send(0, 1, 10);
-      assertEquals(ids(0, 0, 1), ids(take(member, 1, lane -> 1)));
+      assertEquals(ids(0, 0, 1), ids(take(member, 1, _ -> 1)));
       env.plain().queueDelete(queue(1));
       awaitFailure(member, "none");
     }
@@ -216,7 +216,7 @@ final class RabbitLaneFlowIT {
         };
     SubscriptionSpec oneEach = new SubscriptionSpec(env.topic(), "g", 1);
     try (Subscription member = env.transport().subscribe(oneEach, listener)) {
-      take(member, 2, lane -> 1);
+      take(member, 2, _ -> 1);
       assertTrue(TransportCapabilityLookup.lanePausing(member).laneLimit(1).isPresent());
       atFirstLoss.set(() -> {
         delete(1);
@@ -231,7 +231,7 @@ final class RabbitLaneFlowIT {
           () -> member.poll(0, WAIT).isEmpty() && diary.lanes("lost").equals(Set.of(0, 1)),
           () -> diary.lanes("lost"));
       send(1, 1, 10);
-      assertEquals(ids(1, 0, 1), ids(take(member, 1, lane -> 1)));
+      assertEquals(ids(1, 0, 1), ids(take(member, 1, _ -> 1)));
     }
   }
 
@@ -255,7 +255,7 @@ final class RabbitLaneFlowIT {
         own.confirmed(own.message(1, "healthy"));
         try (Subscription member = own.subscribe(diary)) {
           Delivery healthy = take(member, 1, lane -> lane).getFirst();
-          take(member, 1, lane -> 1);
+          take(member, 1, _ -> 1);
           Patience.until(
               "the broker ends the stalled lane",
               () -> member.poll(0, WAIT).isEmpty() && !diary.lanes("lost").isEmpty());

@@ -56,7 +56,7 @@ final class PendingConfirmsTest {
   @Test
   void aTimedOutSendFillsTheWindowUntilItsLateAnswer() {
     addAll(false);
-    assertEquals(200, pending.removeOverdue(each -> true).size());
+    assertEquals(200, pending.removeOverdue(_ -> true).size());
     assertNull(pending.oldestAwaited());
     assertEquals(0, addAll(false));
     assertEquals(200, pending.removeAnswered(200, true).size());
@@ -66,7 +66,7 @@ final class PendingConfirmsTest {
   @Test
   void theReturnOfATimedOutSendDoesNotMarkItsNextAttempt() {
     assertTrue(add(Messages.publication("same", 0)));
-    pending.removeOverdue(each -> true);
+    pending.removeOverdue(_ -> true);
     assertTrue(add(Messages.publication("same", 0)));
     pending.markReturned(address("same"), NO_ROUTE);
     assertNull(pending.removeAnswered(2, false).getFirst().returnReason());

@@ -77,7 +77,7 @@ final class PublishLaneSchedulerTest implements PublishLane.TimeoutFailureFactor
   @Test
   void aSendAddedWhileOthersFailFailsToo() {
     List<RabbitSend> second = new ArrayList<>();
-    var _ = added(3, 0).outcome().whenComplete((receipt, e) -> second.add(added(3, PATIENCE)));
+    var _ = added(3, 0).outcome().whenComplete((_, _) -> second.add(added(3, PATIENCE)));
     check(PATIENCE, WriteProgressTracker.NO_SEQUENCE);
     assertEquals(NOT_STORED, Messages.verdict(second.getFirst().outcome()));
     assertEquals(OptionalLong.empty(), queue.oldestAcceptedNanos(Messages.message("m", 3)));

@@ -151,7 +151,7 @@ final class RabbitDeadLetterQueuesIT {
     List<Boolean> redelivered = new CopyOnWriteArrayList<>();
     env.plain()
         .basicConsume(
-            letters, (tag, got) -> redelivered.add(got.getEnvelope().isRedeliver()), tag -> {});
+            letters, (_, got) -> redelivered.add(got.getEnvelope().isRedeliver()), _ -> {});
     Patience.until("the letter arrives", () -> !redelivered.isEmpty());
     assertEquals(List.of(false), redelivered);
   }
@@ -347,7 +347,7 @@ final class RabbitDeadLetterQueuesIT {
     return service
         .consumer(topic, "mail")
         .deadLetters(dead)
-        .start(message -> {
+        .start(_ -> {
           throw new Unprocessable("no template");
         });
   }

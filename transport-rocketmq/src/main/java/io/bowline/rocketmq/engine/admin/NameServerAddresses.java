@@ -42,7 +42,7 @@ final class NameServerAddresses {
           .findFirst()
           .map(one -> one.getHostAddress() + ":" + port)
           .orElse(server);
-    } catch (UnknownHostException | IllegalArgumentException reportedByTheClient) {
+    } catch (UnknownHostException | IllegalArgumentException _) {
       return server;
     }
   }
@@ -51,7 +51,7 @@ final class NameServerAddresses {
     try (Socket socket = new Socket()) {
       socket.connect(address, CONNECT_TIMEOUT_MILLIS);
       return true;
-    } catch (IOException unreachable) {
+    } catch (IOException _) {
       return false;
     }
   }

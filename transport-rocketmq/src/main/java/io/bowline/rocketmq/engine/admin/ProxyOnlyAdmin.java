@@ -43,7 +43,7 @@ final class ProxyOnlyAdmin implements RocketTopicAdmin {
 
   @Override
   public Predicate<String> prepareGroup(String topic, String group) {
-    return master -> true;
+    return _ -> true;
   }
 
   @Override

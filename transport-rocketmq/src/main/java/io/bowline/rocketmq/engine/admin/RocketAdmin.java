@@ -264,7 +264,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   @Override
   public void requireTopicIsMissing(String topic) {
     boolean registered =
-        runRequest("Asking for topic " + topic, admin -> !brokersUnlessAway(topic).isEmpty());
+        runRequest("Asking for topic " + topic, _ -> !brokersUnlessAway(topic).isEmpty());
     // A proxy that honours a namespace has other topics than the name server.
     if (registered && settings.namespace().isEmpty()) {
       throw new TransportException(
@@ -357,7 +357,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   Provisioning provide(TopicSpec spec, Mode mode, BrokerDescriptions descriptions) {
     String topic = RocketNames.toBrokerTopic(spec.topic());
     String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
-    Provisioning found = runRequest(what, admin -> describeProvisioning(descriptions, spec, mode));
+    Provisioning found = runRequest(what, _ -> describeProvisioning(descriptions, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
       runExclusiveChange(topic, what, admin -> ensureTopic(admin, topic, spec.lanes()));
       awaitTopicVisibleAtProxy(topic);
@@ -500,7 +500,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
                 group,
                 topic,
                 e.getErrorMessage());
-            return master -> true;
+            return _ -> true;
           }
         });
   }
@@ -591,7 +591,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     String reader = RocketNames.toBrokerGroup(group);
     String what = "Reading what is left of topic " + asked + " for group " + reader;
     RocketBacklogCursor cursor =
-        new RocketBacklogCursor(topic, messages, read -> runRequest(what, admin -> read.call()));
+        new RocketBacklogCursor(topic, messages, read -> runRequest(what, _ -> read.call()));
     return runRequest(
         what,
         admin ->
@@ -686,7 +686,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
         () ->
             runRequest(
                 "Reading the brokers of topic " + asked,
-                admin -> audit.readBrokerFacts(asked, requireBrokers(asked))));
+                _ -> audit.readBrokerFacts(asked, requireBrokers(asked))));
   }
 
   /** The brokers of a topic that must exist. */

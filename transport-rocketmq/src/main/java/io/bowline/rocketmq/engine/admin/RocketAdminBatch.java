@@ -46,7 +46,7 @@ final class RocketAdminBatch implements BrokerAdmin {
   @Override
   public Backlog backlog(String topic, String group) {
     return backlogsByTopicAndGroup.computeIfAbsent(
-        List.of(topic, group), any -> single.backlog(topic, group));
+        List.of(topic, group), _ -> single.backlog(topic, group));
   }
 
   @Override

@@ -160,7 +160,7 @@ final class RocketBacklogQuery {
     }
     try {
       return hiddenFromProxies ? queue.read(0, 1) : new QueueBrowser(false).read(queue, 0, 1);
-    } catch (TransportException wouldMoveGroup) {
+    } catch (TransportException _) {
       return null;
     } catch (MQBrokerException e) {
       RocketBrokerLookup.rethrowUnlessForbidden(e);

@@ -65,7 +65,7 @@ final class ControllerSettingsReader {
       Properties settings = admin.getControllerConfig(List.of(address)).get(address);
       String unclean = settings == null ? "" : settings.getProperty(UNCLEAN_ELECTION_SETTING, "");
       return Fact.of(unclean.trim().toLowerCase(Locale.ROOT));
-    } catch (RemotingException away) {
+    } catch (RemotingException _) {
       return unknownSetting("controller " + address + " cannot be reached from here", address);
     } catch (MQClientException refused) {
       String code = "code " + refused.getResponseCode();

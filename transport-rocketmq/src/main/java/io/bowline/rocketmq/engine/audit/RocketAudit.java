@@ -89,7 +89,7 @@ public final class RocketAudit {
   private Map<String, String> fetchStatistics(String master) throws Exception {
     try {
       return descriptions.readStatistics(master);
-    } catch (MQBrokerException | RemotingException unreported) {
+    } catch (MQBrokerException | RemotingException _) {
       return Map.of();
     }
   }

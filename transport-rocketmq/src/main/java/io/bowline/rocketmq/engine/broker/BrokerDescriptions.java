@@ -61,11 +61,11 @@ public final class BrokerDescriptions {
         topicConfigs,
         new TopicAtMaster(topic, master),
         () -> admin.examineTopicConfig(master, topic),
-        any -> true);
+        _ -> true);
   }
 
   public Properties readSettings(String master) throws Exception {
-    return readOnce(settingsByMaster, master, () -> admin.getBrokerConfig(master), any -> true);
+    return readOnce(settingsByMaster, master, () -> admin.getBrokerConfig(master), _ -> true);
   }
 
   public Map<String, String> readStatistics(String master) throws Exception {
@@ -73,12 +73,12 @@ public final class BrokerDescriptions {
         statisticsByMaster,
         master,
         () -> admin.fetchBrokerRuntimeStats(master).getTable(),
-        any -> true);
+        _ -> true);
   }
 
   private static <K, V> V readOnce(
       Map<K, Answer<V>> known, K key, Callable<V> request, Predicate<V> exists) throws Exception {
-    Answer<V> answer = known.computeIfAbsent(key, any -> new Answer<>());
+    Answer<V> answer = known.computeIfAbsent(key, _ -> new Answer<>());
     synchronized (answer) {
       V value = answer.value;
       if (value == null) {

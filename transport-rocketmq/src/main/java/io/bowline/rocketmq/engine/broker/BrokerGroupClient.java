@@ -56,7 +56,7 @@ public final class BrokerGroupClient {
           RocketBrokerLookup.internalApi(admin)
               .queryConsumerOffset(
                   brokerAddress, question, RocketBrokerLookup.REQUEST_TIMEOUT_MILLIS));
-    } catch (OffsetNotFoundException e) {
+    } catch (OffsetNotFoundException _) {
       return OptionalLong.empty();
     }
   }

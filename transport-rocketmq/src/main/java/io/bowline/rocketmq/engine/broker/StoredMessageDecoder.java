@@ -43,7 +43,7 @@ public final class StoredMessageDecoder {
     }
     try {
       return GrpcMessageConverter.decompress(stored);
-    } catch (IOException | RuntimeException corrupt) {
+    } catch (IOException | RuntimeException _) {
       return stored;
     }
   }

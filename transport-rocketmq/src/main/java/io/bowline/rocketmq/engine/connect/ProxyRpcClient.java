@@ -144,7 +144,7 @@ public final class ProxyRpcClient {
         call.sendMessage(request.body);
         call.halfClose();
         var _ =
-            request.result.whenComplete((done, failure) -> {
+            request.result.whenComplete((_, failure) -> {
               if (failure instanceof CancellationException) {
                 connection.onRequestUnanswered(askedAt);
                 call.cancel("its answer is no longer awaited", null);

@@ -84,6 +84,6 @@ public record ProxyRpcMethod<Q, A>(
     return answers.stream()
         .filter(ReceiveMessageResponse::hasStatus)
         .map(ReceiveMessageResponse::getStatus)
-        .reduce(MISSING_STATUS, (earlier, later) -> later);
+        .reduce(MISSING_STATUS, (_, later) -> later);
   }
 }

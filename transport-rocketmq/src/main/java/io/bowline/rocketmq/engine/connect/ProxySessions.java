@@ -134,7 +134,7 @@ public final class ProxySessions {
               .copy()
               .orTimeout(requestTimeout.toNanos(), TimeUnit.NANOSECONDS)
               .whenCompleteAsync(
-                  (settings, failure) -> {
+                  (_, failure) -> {
                     if (failure == null) {
                       workers.runAfter(HEARTBEAT_INTERVAL, this::sendHeartbeat);
                     } else if (failure instanceof TimeoutException) {
@@ -208,7 +208,7 @@ public final class ProxySessions {
       var _ =
           calls
               .call(proxy, ProxyRpcMethod.HEARTBEAT, request.build(), requestTimeout)
-              .whenComplete((answer, failure) -> {
+              .whenComplete((_, failure) -> {
                 if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
                   end();
                 }
@@ -225,7 +225,7 @@ public final class ProxySessions {
       return calls
           .call(
               proxy, ProxyRpcMethod.NOTIFY_CLIENT_TERMINATION, request.build(), UNREGISTER_TIMEOUT)
-          .exceptionally(failure -> List.of());
+          .exceptionally(_ -> List.of());
     }
 
     private void failSession(Status status) {

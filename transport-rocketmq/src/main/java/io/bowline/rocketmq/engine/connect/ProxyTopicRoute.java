@@ -36,7 +36,7 @@ public record ProxyTopicRoute(
       }
       String master = queue.getBroker().getName();
       Permission permission = queue.getPermission();
-      proxies.computeIfAbsent(master, any -> ProxyAddress.of(queue));
+      proxies.computeIfAbsent(master, _ -> ProxyAddress.of(queue));
       if (permission == Permission.READ || permission == Permission.READ_WRITE) {
         readable.putIfAbsent(master, queue);
       }

@@ -79,7 +79,7 @@ public final class RocketClientJarCheck {
   private static boolean usesShadedProtocolClasses() {
     try {
       return ProtocolMessageEnum.class.isAssignableFrom(Code.class);
-    } catch (NoClassDefFoundError otherProtobufIsMissing) {
+    } catch (NoClassDefFoundError _) {
       return false;
     }
   }

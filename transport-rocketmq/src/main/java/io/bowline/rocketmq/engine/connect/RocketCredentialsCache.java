@@ -62,7 +62,7 @@ public final class RocketCredentialsCache {
       return CompletableFuture.completedFuture(supplier != null);
     }
     return startRenewal(supplier)
-        .handle((done, failure) -> !Objects.equals(refused, cachedCredentials));
+        .handle((_, _) -> !Objects.equals(refused, cachedCredentials));
   }
 
   /** Waits for new credentials from the supplier, unless it has just been asked. */

@@ -168,7 +168,7 @@ public final class ProxyConsumer {
             request.build(),
             REQUEST_TIMEOUT);
     if (views.size() == 1) {
-      return List.of(answered.thenAccept(answers -> {}));
+      return List.of(answered.thenAccept(_ -> {}));
     }
     CompletableFuture<Set<String>> confirmed =
         answered
@@ -225,8 +225,8 @@ public final class ProxyConsumer {
     return sessions
         .ensureRegistered(proxy)
         .exceptionallyCompose(ProxySessions::ignoreRefusal)
-        .thenCompose(registered -> rpcClient.call(proxy, rpc, request, timeout))
-        .whenComplete((answers, failure) -> {
+        .thenCompose(_ -> rpcClient.call(proxy, rpc, request, timeout))
+        .whenComplete((_, failure) -> {
           if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
             sessions.endSession(proxy);
           }

@@ -164,7 +164,7 @@ public final class RetryAndLossMonitor {
       if (!pollThreadMailbox.isClosed()) {
         step.run();
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
       log.debug("A check of the brokers of {} failed", member.topicAndGroup(), e);

@@ -329,7 +329,7 @@ public final class RocketMessageConverter {
     }
     try {
       return URLDecoder.decode(value.substring(ESCAPED_VALUE_PREFIX.length()), UTF_8);
-    } catch (IllegalArgumentException notOurs) {
+    } catch (IllegalArgumentException _) {
       return value;
     }
   }

@@ -80,7 +80,7 @@ final class AckAndRenewalSender {
       } else {
         each.acknowledging = true;
         unsentAcksByQueue
-            .computeIfAbsent(each.position.queue(), any -> new ArrayList<>())
+            .computeIfAbsent(each.position.queue(), _ -> new ArrayList<>())
             .add(new UnsentAck(each, each.view));
       }
     }
@@ -106,7 +106,7 @@ final class AckAndRenewalSender {
         acksInFlight.add(
             results
                 .get(i)
-                .handle((done, failure) ->
+                .handle((_, failure) ->
                     unprocessedAnswers.add(
                         new RequestResult(each.held, each.view, false, now, failure))));
       }
@@ -127,7 +127,7 @@ final class AckAndRenewalSender {
           member
               .consumer()
               .changeInvisibleTime(view, member.invisibleTime())
-              .handle((done, failure) ->
+              .handle((_, failure) ->
                   unprocessedAnswers.add(new RequestResult(held, view, true, now, failure)));
     }
   }
@@ -237,11 +237,11 @@ final class AckAndRenewalSender {
       CompletableFuture.allOf(requests.toArray(CompletableFuture[]::new))
           .get(ANSWER_WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       return true;
-    } catch (ExecutionException e) {
+    } catch (ExecutionException _) {
       return true; // Failures are reported in the answers.
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       return false;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

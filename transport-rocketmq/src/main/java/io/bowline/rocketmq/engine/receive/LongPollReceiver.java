@@ -201,7 +201,7 @@ public final class LongPollReceiver {
       lastFailureNanos = System.nanoTime();
     }
     readable.forEach((name, queue) -> {
-      MasterReceiveState master = masters.computeIfAbsent(name, any -> new MasterReceiveState());
+      MasterReceiveState master = masters.computeIfAbsent(name, _ -> new MasterReceiveState());
       while (!master.backingOff
           && (!suspended || master.failure != null)
           && master.openReceives < master.allowedReceives
@@ -224,7 +224,7 @@ public final class LongPollReceiver {
     var _ =
         ensureGroupPrepared(name)
             .thenComposeAsync(
-                done -> member.consumer().receive(queue, maxMessages), workers.callbackExecutor)
+                _ -> member.consumer().receive(queue, maxMessages), workers.callbackExecutor)
             .whenCompleteAsync(
                 (views, failure) -> {
                   synchronized (this) {

@@ -31,7 +31,7 @@ public final class TopicRouteCache {
       routes.values().removeIf(TopicRouteTracker::isNeverFoundAndIdle);
     }
     return routes.computeIfAbsent(
-        topic, any -> new TopicRouteTracker(topic, client, admin, outageReporter));
+        topic, _ -> new TopicRouteTracker(topic, client, admin, outageReporter));
   }
 
   /** Waits for a new look-up. Throws as {@link RocketClient#awaitRequest}. */

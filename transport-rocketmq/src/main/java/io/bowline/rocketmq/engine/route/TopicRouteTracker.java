@@ -116,7 +116,7 @@ public final class TopicRouteTracker {
           CompletableFuture.supplyAsync(
                   () -> fetchPlacement(before, idle), client.workers().blockingExecutor)
               .whenCompleteAsync(
-                  (next, failure) -> onLookupEnded(next), client.workers().callbackExecutor);
+                  (next, _) -> onLookupEnded(next), client.workers().callbackExecutor);
       runningLookup = result;
     }
     return result;
@@ -205,7 +205,7 @@ public final class TopicRouteTracker {
     recheckScheduled = false;
     var _ =
         lookUp()
-            .whenComplete((next, failure) -> {
+            .whenComplete((_, failure) -> {
               if (failure != null && RocketErrorClassifier.isNotFound(failure)) {
                 outageReporter.endProblemReport(topic);
               }

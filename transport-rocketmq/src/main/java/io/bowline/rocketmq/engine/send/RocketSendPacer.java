@@ -108,7 +108,7 @@ final class RocketSendPacer<T> {
       inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
     }
     LaneState<T> lane =
-        lanes.computeIfAbsent(new Destination(topic, laneNumber), to -> new LaneState<>());
+        lanes.computeIfAbsent(new Destination(topic, laneNumber), _ -> new LaneState<>());
     if (lane.unfinishedSendCount++ == 0) {
       lane.lastProgressNanos = now;
     }

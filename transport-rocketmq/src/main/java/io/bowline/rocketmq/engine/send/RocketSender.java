@@ -117,9 +117,9 @@ public final class RocketSender {
   private void scheduleRequest(SendTicket<RocketSend> ticket) {
     try {
       sendExecutor.execute(() -> sendRequest(ticket));
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       endSend(
-          ticket, false, (callback, sent) -> callback.failed(closedFailure(ticket.send.message)));
+          ticket, false, (callback, _) -> callback.failed(closedFailure(ticket.send.message)));
     }
   }
 
@@ -133,7 +133,7 @@ public final class RocketSender {
       request.send(
           id -> {
             markTopicExists(message.topic());
-            endSend(ticket, true, (callback, sent) -> callback.confirmed(toReceipt(message, id)));
+            endSend(ticket, true, (callback, _) -> callback.confirmed(toReceipt(message, id)));
           },
           failure -> onRequestFailed(ticket, failure));
     }
@@ -148,7 +148,7 @@ public final class RocketSender {
       endSend(
           ticket,
           RocketErrorClassifier.isAnswerFromProxy(failure),
-          (callback, sent) -> callback.failed(toSendFailure(send.message, failure)));
+          (callback, _) -> callback.failed(toSendFailure(send.message, failure)));
     }
   }
 
@@ -222,7 +222,7 @@ public final class RocketSender {
     closed = true;
     try {
       pacer.awaitAllEnded();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     deadlineTimer.shutdown();

@@ -266,7 +266,7 @@ final class RocketSecurityIT {
     try (Socket client = server.accept()) {
       client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
       client.getInputStream().readAllBytes();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // It ends with the test.
     }
   }
@@ -384,7 +384,7 @@ final class RocketSecurityIT {
   }
 
   private boolean isConfirmed(Transport by) {
-    return by.send(message(topic, "text")).handle((receipt, failure) -> failure == null).join();
+    return by.send(message(topic, "text")).handle((_, failure) -> failure == null).join();
   }
 
   @Test

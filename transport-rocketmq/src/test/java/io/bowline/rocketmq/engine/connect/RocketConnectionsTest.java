@@ -69,7 +69,7 @@ final class RocketConnectionsTest {
 
   private static boolean isConfirmed(Transport by) {
     return by.send(new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]))
-        .handle((receipt, failure) -> failure == null)
+        .handle((_, failure) -> failure == null)
         .join();
   }
 
@@ -246,7 +246,7 @@ final class RocketConnectionsTest {
       assertTrue(isConfirmed(transport));
       keys.set(Credentials.of("new", "secret").token("temporary"));
       fake.acceptsOnly("new");
-      fake.answers(request ->
+      fake.answers(_ ->
           Optional.of(
               FakeProxy.header(Signature.SESSION_TOKEN_KEY).equals("temporary")
                   ? Code.OK

@@ -46,7 +46,7 @@ final class UnsettledMessageTrackerTest {
     for (int i = 0; i < many; i++) {
       assertEquals(ReceiveOutcome.NEW, arrive(i, 1));
     }
-    assertEquals(many, heldMessages.handOut(many, lane -> 99, 0).size());
+    assertEquals(many, heldMessages.handOut(many, _ -> 99, 0).size());
   }
 
   private ReceiveOutcome arrive(MessageView view) {
@@ -73,7 +73,7 @@ final class UnsettledMessageTrackerTest {
     arrive(Views.popped(ids.get(1), 1, 1), 1);
     List<List<LeasedMessage>> whole = List.of(List.of(at(0), at(1)));
     assertEquals(whole, heldMessages.findIdleBatches(Set.of()));
-    heldMessages.handOut(2, lane -> 99, 0);
+    heldMessages.handOut(2, _ -> 99, 0);
     assertEquals(List.of(), heldMessages.findIdleBatches(Set.of(0)));
     assertEquals(whole, heldMessages.findIdleBatches(Set.of(0, 1)));
   }
@@ -117,7 +117,7 @@ final class UnsettledMessageTrackerTest {
     assertEquals(ReceiveOutcome.KNOWN, arrive(1, 2));
     assertEquals(List.of(), heldMessages.dropSuperseded());
     assertNotNull(heldMessages.findHandedOut(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0), "it is not delivered twice");
+    assertEquals(List.of(), heldMessages.handOut(10, _ -> 99, 0), "it is not delivered twice");
     heldMessages.accept(at(0));
     assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
   }
@@ -187,9 +187,9 @@ final class UnsettledMessageTrackerTest {
   void aLostMessageThatWasNeverPolledIsForgotten() {
     assertEquals(ReceiveOutcome.NEW, arrive(0, 1));
     assertEquals(List.of(0L), offsets(heldMessages.onLeaseLost(at(0))));
-    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0));
+    assertEquals(List.of(), heldMessages.handOut(10, _ -> 99, 0));
     assertEquals(ReceiveOutcome.NEW, arrive(0, 2));
-    assertEquals(1, heldMessages.handOut(10, lane -> 99, 0).size());
+    assertEquals(1, heldMessages.handOut(10, _ -> 99, 0).size());
   }
 
   @Test
@@ -198,7 +198,7 @@ final class UnsettledMessageTrackerTest {
       arrive(i, 1);
     }
     heldMessages.onLeaseLost(at(1));
-    assertEquals(List.of(0L), offsets(heldMessages.handOut(10, lane -> 99, 0)));
+    assertEquals(List.of(0L), offsets(heldMessages.handOut(10, _ -> 99, 0)));
     assertEquals(0, heldMessages.undelivered().bytes());
   }
 
@@ -221,9 +221,9 @@ final class UnsettledMessageTrackerTest {
     }
     UndeliveredMessageBuffer waiting = heldMessages.undelivered();
     long later = UndeliveredMessageBuffer.LANE_STALLED_AFTER.toNanos();
-    assertEquals(0, waiting.countInStalledLanes(lane -> 0, later - 1));
-    assertEquals(0, waiting.countInStalledLanes(lane -> 1, later));
-    assertEquals(300, waiting.countInStalledLanes(lane -> 0, later));
+    assertEquals(0, waiting.countInStalledLanes(_ -> 0, later - 1));
+    assertEquals(0, waiting.countInStalledLanes(_ -> 1, later));
+    assertEquals(300, waiting.countInStalledLanes(_ -> 0, later));
     RocketReceiveLimits intake =
         RocketReceiveLimits.of(
             32_000, Duration.ofSeconds(30), 4, new MemoryBudget().fixedQuota(32 << 20));
@@ -264,7 +264,7 @@ final class UnsettledMessageTrackerTest {
     MessageView other = Views.of(message());
     arrive(plain);
     arrive(other);
-    assertEquals(2, heldMessages.handOut(10, lane -> 99, 0).size());
+    assertEquals(2, heldMessages.handOut(10, _ -> 99, 0).size());
     LeasedMessage later =
         Objects.requireNonNull(
             heldMessages.findAt(MessagePosition.fromReceiptHandle(other).position()));

@@ -78,7 +78,7 @@ final class LaneQueuePlacementTest {
       var master = queue.getBroker();
       Optional<ProxyAddress> proxy = Optional.of(ProxyAddress.of(queue.toProtobuf()));
       assertEquals(proxy, complete.proxyFor(group));
-      assertEquals(proxy.filter(any -> master.getName().equals("b")), restarted.proxyFor(group));
+      assertEquals(proxy.filter(_ -> master.getName().equals("b")), restarted.proxyFor(group));
     }
   }
 

@@ -34,7 +34,7 @@ final class PerKeySendSequencerTest {
         message(lane, key),
         ended -> {
           started.add(name);
-          var _ = answer.whenComplete((none, failure) -> ended.run());
+          var _ = answer.whenComplete((_, _) -> ended.run());
         });
   }
 

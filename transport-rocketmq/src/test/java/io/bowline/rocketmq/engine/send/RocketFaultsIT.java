@@ -127,7 +127,7 @@ final class RocketFaultsIT {
 
   /** The outcome: no verdict is a confirmation. */
   private static String outcome(CompletableFuture<Receipt> send) {
-    return send.handle((receipt, failure) ->
+    return send.handle((_, failure) ->
             failure == null ? "CONFIRMED" : ((TransportException) failure).verdict().name())
         .join();
   }
@@ -297,7 +297,7 @@ final class RocketFaultsIT {
         sends.put("m" + i, patient.send(message("m" + i)));
       }
       CompletableFuture.allOf(sends.values().toArray(CompletableFuture<?>[]::new))
-          .exceptionally(refused -> null)
+          .exceptionally(_ -> null)
           .join();
       operator.set("asyncSendEnable", "true");
       operator.set("waitTimeMillsInSendQueue", "200");

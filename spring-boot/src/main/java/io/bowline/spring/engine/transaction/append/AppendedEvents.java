@@ -52,7 +52,7 @@ public final class AppendedEvents {
   }
 
   public void recordBuilt(Object event, Message message) {
-    built.computeIfAbsent(Content.of(message), any -> new ArrayDeque<>(1)).add(event);
+    built.computeIfAbsent(Content.of(message), _ -> new ArrayDeque<>(1)).add(event);
   }
 
   /** Forgets and returns the event from which this message was built; null if there is none. */

@@ -324,7 +324,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
         jpaHolder.getConnection().rollback(jdbcTransaction.begin);
         jdbcTransaction.hasUndoneOnlyItself = true;
         return true;
-      } catch (SQLException endedByDeadlock) {
+      } catch (SQLException _) {
         return false;
       }
     }

@@ -79,7 +79,7 @@ public final class JpaSessions {
     try {
       return !sessions.isEmpty()
           && sessions.stream().noneMatch(entities -> entities.getTransaction().isActive());
-    } catch (IllegalStateException ofJta) {
+    } catch (IllegalStateException _) {
       return false;
     }
   }
@@ -106,7 +106,7 @@ public final class JpaSessions {
         return !(entities.getDelegate() instanceof SessionImplementor session)
             || session.getPersistenceContext().isFlushing()
             || session.isDirty();
-      } catch (RuntimeException notFlushableYet) {
+      } catch (RuntimeException _) {
         return true;
       }
     }

@@ -35,7 +35,7 @@ public final class JtaDataSourceSupport {
     try {
       TransactionManager behind = jta.getTransactionManager();
       return behind != null && behind.getStatus() != Status.STATUS_NO_TRANSACTION;
-    } catch (Exception unknown) { // to name Jakarta's exception would load its class
+    } catch (Exception _) { // to name Jakarta's exception would load its class
       return false;
     }
   }

@@ -84,14 +84,14 @@ public final class PlatformTransactionRunner
     how.setName(TrackedTransaction.INBOX_TRANSACTION_NAME);
     how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
-    return new PlatformTransactionRunner(manager, database, how, connection -> {});
+    return new PlatformTransactionRunner(manager, database, how, _ -> {});
   }
 
   /** The current transaction, or a new one if there is none, for an outbox. */
   public static PlatformTransactionRunner ofOutbox(
       PlatformTransactionManager manager, DataSource database) {
     return new PlatformTransactionRunner(
-        manager, database, new DefaultTransactionDefinition(), connection -> {});
+        manager, database, new DefaultTransactionDefinition(), _ -> {});
   }
 
   /**

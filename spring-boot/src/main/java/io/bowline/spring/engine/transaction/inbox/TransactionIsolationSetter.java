@@ -91,7 +91,7 @@ final class TransactionIsolationSetter {
         TransactionStatus status = manager.getTransaction(definition);
         managerAcceptedIsolationLevel = true;
         return status;
-      } catch (InvalidIsolationLevelException refused) {
+      } catch (InvalidIsolationLevelException _) {
         jpaRefusedIsolationLevel = true;
       }
     }

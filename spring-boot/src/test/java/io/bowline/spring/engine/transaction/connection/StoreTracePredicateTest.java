@@ -35,7 +35,7 @@ final class StoreTracePredicateTest {
 
   StoreTracePredicateTest() throws Exception {
     JdbcSchema.of(traced).create();
-    outbox.inTransaction(connection -> true);
+    outbox.inTransaction(_ -> true);
     registry
         .observationConfig()
         .observationPredicate(new StoreTracePredicate())
@@ -71,7 +71,7 @@ final class StoreTracePredicateTest {
 
   @Test
   void aTransactionOfTheApplicationIsTracedOutsideARequestToo() throws Exception {
-    outbox.inTransaction(connection -> true);
+    outbox.inTransaction(_ -> true);
     assertEquals(TRACE, started);
   }
 }

@@ -39,7 +39,7 @@ public final class CombinedCommit implements HeldWrite {
   private final Dialect dialect;
   private final ScriptSyntax syntax;
   private @Nullable HeldAppends appends;
-  private Function<SQLException, @Nullable RuntimeException> refusalTranslator = any -> null;
+  private Function<SQLException, @Nullable RuntimeException> refusalTranslator = _ -> null;
   private @Nullable ScriptedSession session;
   private @Nullable SqlCondition stillOpen;
   private boolean isCommitted;

@@ -128,7 +128,7 @@ public final class DeferredAppends implements LastStatements.Step {
 
   /** Numbers the rows that no rollback has removed. Later appends are numbered at once. */
   public void numberRows(Supplier<Connection> connection) throws SQLException {
-    numberRows(connection, any -> null);
+    numberRows(connection, _ -> null);
   }
 
   /**

@@ -114,7 +114,7 @@ public final class DurableWriter implements AutoCloseable {
   private @Nullable WriteRequest pollCall(long timeoutNanos) {
     try {
       return pendingWrites.poll(timeoutNanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException never) {
+    } catch (InterruptedException _) {
       return null;
     }
   }

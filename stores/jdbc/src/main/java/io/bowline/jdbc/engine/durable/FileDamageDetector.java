@@ -166,7 +166,7 @@ public final class FileDamageDetector {
     WaitingRowScanner scanner;
     try {
       scanner = new WaitingRowScanner(snapshot);
-      scanner.scan(row -> {});
+      scanner.scan(_ -> {});
     } catch (RuntimeException | AssertionError failure) {
       if (isCausedByMachine(failure)) {
         throw failure;

@@ -84,7 +84,7 @@ public final class FileSalvager {
       try {
         snapshot = new FileSnapshot(file, Search.NEWEST, skipped);
         WaitingRowScanner scanner = new WaitingRowScanner(snapshot);
-        scanner.scan(row -> {});
+        scanner.scan(_ -> {});
         if (skipped == 0 || scanner.rows() > 0) {
           return snapshot;
         }

@@ -434,7 +434,7 @@ public final class H2FileDataSource implements ThreadBoundDataSource, AtRisk, Au
   private Connection withReleaseOnClose(Connection connection) {
     AtomicBoolean open = new AtomicBoolean(true);
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("close")) {
             if (open.getAndSet(false)) {
               releaseConnection(connection);

@@ -29,7 +29,7 @@ final class PrivateFiles {
     try {
       Files.createDirectories(file.getParent());
       Files.createFile(file, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
-    } catch (IOException | UnsupportedOperationException existsOrRefused) {
+    } catch (IOException | UnsupportedOperationException _) {
       // H2 opens or creates it next, and reports why that fails.
     }
   }
@@ -45,7 +45,7 @@ final class PrivateFiles {
       if (rights.retainAll(OWNER_ONLY)) {
         Files.setPosixFilePermissions(file, rights);
       }
-    } catch (UnsupportedOperationException notPosix) {
+    } catch (UnsupportedOperationException _) {
       // The folder decides.
     } catch (IOException refused) {
       log.warn(

@@ -68,7 +68,7 @@ final class WaitingRowScanner {
         .ifPresent(table -> {
           Page<Object, Object> root = readRoot(table);
           rows = root.getTotalCount();
-          long read = visitEntries(root, (id, entry) -> decode(entry).ifPresent(consumer));
+          long read = visitEntries(root, (_, entry) -> decode(entry).ifPresent(consumer));
           unreadableRows += rows - read;
         });
   }
@@ -95,7 +95,7 @@ final class WaitingRowScanner {
         Page<Object, Object> root = readUnlessDamaged(() -> readRoot(name)).orElse(null);
         if (root == null
             || (root.getTotalCount() <= Math.max(rows, MAX_ROWS_OF_OTHER_TABLE)
-                && visitEntries(root, (key, value) -> {}) != root.getTotalCount())) {
+                && visitEntries(root, (_, _) -> {}) != root.getTotalCount())) {
           return true;
         }
       }
@@ -147,7 +147,7 @@ final class WaitingRowScanner {
   private static Optional<Page<Object, Object>> readChild(Page<Object, Object> page, int index) {
     try {
       return readUnlessDamaged(() -> page.getChildPage(index));
-    } catch (OutOfMemoryError damagedLength) { // an intact page of rows is small
+    } catch (OutOfMemoryError _) { // an intact page of rows is small
       return Optional.empty();
     }
   }
@@ -176,7 +176,7 @@ final class WaitingRowScanner {
               OutboxMessages.keyDigest(message), row.getValue(KEY_DIGEST_COLUMN).getBytes())
           ? Optional.of(new WaitingRow(message, row.getValue(KEY_NUMBER_COLUMN).getLong()))
           : Optional.empty();
-    } catch (RuntimeException undecodable) {
+    } catch (RuntimeException _) {
       return Optional.empty();
     }
   }

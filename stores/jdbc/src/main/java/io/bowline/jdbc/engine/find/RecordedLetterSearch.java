@@ -137,7 +137,7 @@ final class RecordedLetterSearch {
       Message copy = OutboxCodec.decode(stored);
       return SearchedRow.toMessage(
           topic, found.id(), copy.key().orElse(null), copy.headers(), copy.body());
-    } catch (IllegalStateException damaged) {
+    } catch (IllegalStateException _) {
       return SearchedRow.toMessage(topic, found.id(), found.key().orElse(null), Map.of(), stored);
     }
   }

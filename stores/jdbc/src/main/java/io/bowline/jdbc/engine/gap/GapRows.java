@@ -396,7 +396,7 @@ public final class GapRows {
         int lane = row.getInt(2);
         if (Arrays.equals(row.getBytes(1), RowKey.of(topic, group, lane))) {
           lanes
-              .computeIfAbsent(lane, fresh -> new ArrayList<>())
+              .computeIfAbsent(lane, _ -> new ArrayList<>())
               .add(ChainStateCodec.read(row.getBytes(3)));
         }
       }

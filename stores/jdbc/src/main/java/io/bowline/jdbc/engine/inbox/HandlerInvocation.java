@@ -224,7 +224,7 @@ final class HandlerInvocation {
   private boolean isConnectionBroken() {
     try {
       return !databaseInfo.dialect().transactionControl().isValidInTransaction(connection);
-    } catch (SQLException | RuntimeException refused) {
+    } catch (SQLException | RuntimeException _) {
       return false; // a manager may refuse all calls in a transaction that it will roll back
     }
   }

@@ -54,7 +54,7 @@ final class InboxStartCheck {
       inbox.probeDatabase();
       if (manager instanceof JakartaTransactions) {
         // An empty transaction refuses a pool that is not enlisted.
-        manager.run(inbox.timeouts().networkTimeout(), connection -> {});
+        manager.run(inbox.timeouts().networkTimeout(), _ -> {});
       }
       return Optional.empty();
     } catch (UnsafeDatabase | UnsupportedDatabase unsafe) {
@@ -62,7 +62,7 @@ final class InboxStartCheck {
     } catch (UnreadableTable unreadable) {
       return SqlFailureClassifier.findSqlException(unreadable)
           .filter(cause -> MISSING_COLUMN_SQL_STATES.contains(cause.getSQLState()))
-          .map(any -> unreadable);
+          .map(_ -> unreadable);
     }
   }
 }

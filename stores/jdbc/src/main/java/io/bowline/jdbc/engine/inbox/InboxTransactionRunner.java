@@ -278,7 +278,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
                     inbox.handlerTimeout().toMillis()),
             timeoutFailure.thrown());
     NewMessageHandler failIfNotRecorded =
-        (newMessages, connection) -> {
+        (_, _) -> {
           throw timeoutError;
         };
     AttemptFailure checkFailure =

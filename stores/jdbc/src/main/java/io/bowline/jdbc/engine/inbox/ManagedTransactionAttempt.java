@@ -167,7 +167,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
       }
       handlerCall = invocation;
       throwIfFailed(invocation.callHandler());
-      transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(invocation));
+      transactionManager.beforeCommit(connection, _ -> verifyBeforeCommit(invocation));
     } catch (Throwable thrown) {
       // A driver omits the rollback of a transaction that has not started, whose level the
       // application's next one would then get.

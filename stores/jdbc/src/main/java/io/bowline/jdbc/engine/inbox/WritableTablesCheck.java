@@ -81,7 +81,7 @@ public final class WritableTablesCheck {
             .filter(cause ->
                 SqlFailureClassifier.isMissingTable(cause)
                     || SqlFailureClassifier.isAccessDenied(cause))
-            .filter(any ->
+            .filter(_ ->
                 !part.waitsWithInbox
                     || transactions.run("Looking for the inbox", InboxRows.TABLE::isReadable))
             .flatMap(cause -> toRefusal(table, cause));

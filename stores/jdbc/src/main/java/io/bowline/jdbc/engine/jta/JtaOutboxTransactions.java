@@ -86,7 +86,7 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
       List<String> ids = new ArrayList<>();
       run(
           Duration.ofSeconds(TransactionTimeouts.NETWORK_TIMEOUT_SECONDS),
-          connection -> ids.addAll(appendInOpenTransaction(outbox, messages)));
+          _ -> ids.addAll(appendInOpenTransaction(outbox, messages)));
       return List.copyOf(ids);
     } catch (RuntimeException unchecked) {
       throw unchecked;

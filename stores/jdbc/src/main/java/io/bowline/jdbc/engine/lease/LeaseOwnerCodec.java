@@ -52,7 +52,7 @@ public final class LeaseOwnerCodec {
     int slash = storedOwner.lastIndexOf('/');
     try {
       return slash < 0 ? UNKNOWN_LEASE_DURATION : Long.parseLong(storedOwner.substring(slash + 1));
-    } catch (NumberFormatException noLength) {
+    } catch (NumberFormatException _) {
       return UNKNOWN_LEASE_DURATION;
     }
   }

@@ -178,7 +178,7 @@ final class DueMessageMover {
   private static @Nullable Message decodeOrNull(byte[] encoded) {
     try {
       return OutboxCodec.decode(encoded);
-    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+    } catch (IllegalStateException | IllegalArgumentException _) {
       return null; // the row is copied unchanged, and the relay that reads it parks its key
     }
   }
@@ -216,7 +216,7 @@ final class DueMessageMover {
     for (LockedDueRow one : lockedRows) {
       if (one.message != null && one.message.key().isPresent()) {
         SequenceKey key = new SequenceKey(one.message.topic(), one.message.key().orElseThrow());
-        byKey.computeIfAbsent(key, first -> new ArrayList<>()).add(one.due);
+        byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(one.due);
       }
     }
     byKey

@@ -179,7 +179,7 @@ public final class JdbcKeptMessages implements KeptMessages {
             }
             return whole;
           });
-    } catch (UnreadableTable denied) {
+    } catch (UnreadableTable _) {
       if (THROTTLED_LOG.allows(outbox)) {
         log.warn(
             "Messages of outbox {} are not checked if their ids have a question mark or at least {}"

@@ -267,7 +267,7 @@ final class OutboxLaneQueries {
           boolean known = shown != null && shown.equals(read.known().get(row.getLong(1)));
           if (!known && row.getLong(8) == read.lease().epoch()) {
             byLane
-                .computeIfAbsent(row.getInt(4), lane -> new ArrayList<>())
+                .computeIfAbsent(row.getInt(4), _ -> new ArrayList<>())
                 .add(FetchedRow.fromRow(row));
           }
         },

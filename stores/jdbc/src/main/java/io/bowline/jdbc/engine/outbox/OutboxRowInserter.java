@@ -206,7 +206,7 @@ public final class OutboxRowInserter {
     String id = RowKey.truncateName(message.id().orElseThrow());
     String find = transaction.dialect().withLimit(FIND_MESSAGE, "1");
     return transaction
-        .queryFirst(find, row -> true, outboxName, OutboxMessages.lane(message), id)
+        .queryFirst(find, _ -> true, outboxName, OutboxMessages.lane(message), id)
         .isPresent();
   }
 

@@ -64,7 +64,7 @@ public final class ParkedKeyBatch {
       // While a lane is locked, relays move no row of its keys aside.
       var _ =
           SqlInClause.queryInParts(
-              transaction, LOCK_LANES, row -> 1, List.copyOf(lanes), outboxName);
+              transaction, LOCK_LANES, _ -> 1, List.copyOf(lanes), outboxName);
     }
     Map<String, List<Row>> rowsByToken = new HashMap<>();
     readLanes(tokens)
@@ -82,7 +82,7 @@ public final class ParkedKeyBatch {
     }
     rows.stream()
         .sorted(Comparator.comparingLong(Row::id))
-        .forEach(row -> rowsByToken.computeIfAbsent(row.token, any -> new ArrayList<>()).add(row));
+        .forEach(row -> rowsByToken.computeIfAbsent(row.token, _ -> new ArrayList<>()).add(row));
     for (Map.Entry<String, List<Row>> key : Map.copyOf(rowsByToken).entrySet()) {
       ParkedKeyNumbers numbers = numbersOf(key.getValue());
       if (numbers.needsNewNumbers(numbers.findFirstNumbered().isPresent())) {

@@ -126,7 +126,7 @@ public final class ParkedMessageRows {
       return message == null
           ? row.displayKey
           : new SequenceKey(message.topic(), message.key().orElse(""));
-    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+    } catch (IllegalStateException | IllegalArgumentException _) {
       return row.displayKey;
     }
   }

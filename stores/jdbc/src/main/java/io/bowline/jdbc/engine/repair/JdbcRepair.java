@@ -155,7 +155,7 @@ public final class JdbcRepair {
   private static List<TopicBrokerPlacement> readPlacements(DataSource database, String outbox) {
     try {
       return new JdbcBrokerPlacementStore(database).read(GroupOrOutbox.outbox(outbox));
-    } catch (UnreadableTable hidden) {
+    } catch (UnreadableTable _) {
       return List.of();
     }
   }

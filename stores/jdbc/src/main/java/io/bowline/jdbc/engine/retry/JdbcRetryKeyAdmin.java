@@ -55,7 +55,7 @@ public final class JdbcRetryKeyAdmin implements StoredKeys, StoredIdReader {
   private static final String SELECT_BY_QUEUE_KEYS = SELECT_KEYS_WHERE + "queue_key in (%s)";
 
   private static final int MAX_KEYS_PER_TRANSACTION = 512;
-  private static final QueueChange RETRY = (transaction, queue, now) -> !queue.hasActiveLease(now);
+  private static final QueueChange RETRY = (_, queue, now) -> !queue.hasActiveLease(now);
   private static final String SELECT_IDS =
       "select m.queue_key, m.row_id, m.whole_id from bowline_retry_key k join bowline_retry_message"
           + " m on m.queue_key = k.queue_key where k.group_key = ? and k.queue_key >= ? and"
@@ -251,7 +251,7 @@ public final class JdbcRetryKeyAdmin implements StoredKeys, StoredIdReader {
     return changeAndMakeDue(
         "Skipping a message of ",
         key,
-        (transaction, queue, now) -> {
+        (transaction, queue, _) -> {
           boolean applies = isParkedWithFirstMessage(transaction, queue, messageId);
           if (applies) {
             RetryMessageRows.markSkipped(
@@ -266,7 +266,7 @@ public final class JdbcRetryKeyAdmin implements StoredKeys, StoredIdReader {
     return changeAndMakeDue(
         "Editing a message of ",
         key,
-        (transaction, queue, now) -> {
+        (transaction, queue, _) -> {
           boolean applies = isParkedWithFirstMessage(transaction, queue, messageId);
           if (applies) {
             RetryMessageRows.editBody(transaction, queue, messageId, body);

@@ -160,7 +160,7 @@ public final class RetryMessageSearch {
       return RetryEnvelopeCodec.decode(envelope, new byte[0], bytes -> bytes)
           .asReceived()
           .headers();
-    } catch (IllegalArgumentException unreadable) {
+    } catch (IllegalArgumentException _) {
       return Map.of();
     }
   }

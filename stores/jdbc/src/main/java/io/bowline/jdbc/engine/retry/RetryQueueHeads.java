@@ -183,7 +183,7 @@ final class RetryQueueHeads {
             " union all ", Collections.nCopies(ranges.size(), SELECT_RANGE.formatted(columns))),
         row -> {
           String id = HexFormat.of().formatHex(row.getBytes("queue_key"));
-          return byQueue.computeIfAbsent(id, any -> new ArrayList<>()).add(reader.read(row));
+          return byQueue.computeIfAbsent(id, _ -> new ArrayList<>()).add(reader.read(row));
         },
         values.toArray());
     return byQueue;

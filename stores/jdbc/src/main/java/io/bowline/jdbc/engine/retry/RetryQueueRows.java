@@ -103,7 +103,7 @@ public final class RetryQueueRows {
     return transaction
         .queryFirst(
             transaction.dialect().withLimit(query, "1"),
-            row -> 1,
+            _ -> 1,
             group.groupKey,
             earliestDueMillis)
         .isPresent();
@@ -165,7 +165,7 @@ public final class RetryQueueRows {
             row -> Map.entry(row.getInt(1), LosslessTextCodec.decode(row.getBytes(2))),
             laneKeys)
         .forEach(
-            row -> keys.computeIfAbsent(row.getKey(), lane -> new HashSet<>()).add(row.getValue()));
+            row -> keys.computeIfAbsent(row.getKey(), _ -> new HashSet<>()).add(row.getValue()));
     return keys;
   }
 

@@ -50,41 +50,41 @@ public final class StoreTableAdmin {
    */
   private static final List<TableLayout> GROUP_TABLES =
       List.of(
-          new TableLayout("bowline_inbox", GROUP_OWNER_COLUMNS, dialect -> "done_at"),
+          new TableLayout("bowline_inbox", GROUP_OWNER_COLUMNS, _ -> "done_at"),
           new TableLayout(
-              VersionGuardKeyRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> "touched_at"),
+              VersionGuardKeyRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "touched_at"),
           new TableLayout(
               DedupeRows.TABLE_NAME,
               GROUP_OWNER_COLUMNS,
-              dialect -> DedupeRows.ROW_TIME_MILLIS_SQL),
+              _ -> DedupeRows.ROW_TIME_MILLIS_SQL),
           new TableLayout(
               "bowline_attempt", GROUP_OWNER_COLUMNS, dialect -> dialect.toMillisSql("touched_at")),
           new TableLayout(
-              RecordedLetterRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> "changed_at"));
+              RecordedLetterRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "changed_at"));
 
   /** The tables in which an outbox with {@code keepSent} records its sent messages. */
   private static final List<TableLayout> SENT_TABLES =
       List.of(
-          new TableLayout("bowline_outbox_sent", OUTBOX_OWNER_COLUMNS, dialect -> "sent_at"),
-          new TableLayout("bowline_outbox_number", OUTBOX_OWNER_COLUMNS, dialect -> "recorded"));
+          new TableLayout("bowline_outbox_sent", OUTBOX_OWNER_COLUMNS, _ -> "sent_at"),
+          new TableLayout("bowline_outbox_number", OUTBOX_OWNER_COLUMNS, _ -> "recorded"));
 
   /** The tables that can grow, apart from those of consumer groups and of sent messages. */
   private static final List<TableLayout> OTHER_GROWING_TABLES =
       List.of(
-          new TableLayout("bowline_outbox", OUTBOX_OWNER_COLUMNS, dialect -> "appended_at"),
-          new TableLayout("bowline_outbox_parked", OUTBOX_OWNER_COLUMNS, dialect -> "parked_at"),
+          new TableLayout("bowline_outbox", OUTBOX_OWNER_COLUMNS, _ -> "appended_at"),
+          new TableLayout("bowline_outbox_parked", OUTBOX_OWNER_COLUMNS, _ -> "parked_at"),
           new TableLayout(
-              "bowline_outbox_scheduled", OUTBOX_OWNER_COLUMNS, dialect -> "scheduled_at"),
+              "bowline_outbox_scheduled", OUTBOX_OWNER_COLUMNS, _ -> "scheduled_at"),
           new TableLayout(
               "bowline_key_sequence",
               "source as row_owner, topic as row_topic",
               dialect -> dialect.toMillisSql("drawn_at")),
-          new TableLayout("bowline_retry_key", NO_OWNER_COLUMNS, dialect -> "first_stored_at"),
-          new TableLayout("bowline_retry_message", NO_OWNER_COLUMNS, dialect -> "stored_at"),
+          new TableLayout("bowline_retry_key", NO_OWNER_COLUMNS, _ -> "first_stored_at"),
+          new TableLayout("bowline_retry_message", NO_OWNER_COLUMNS, _ -> "stored_at"),
           new TableLayout(
               "bowline_gap_chain", NO_OWNER_COLUMNS, dialect -> dialect.toMillisSql("saved_at")),
-          new TableLayout("bowline_sent_mark", NO_OWNER_COLUMNS, dialect -> "marked / 1000"),
-          new TableLayout("bowline_lock", NO_OWNER_COLUMNS, dialect -> "free_at"),
+          new TableLayout("bowline_sent_mark", NO_OWNER_COLUMNS, _ -> "marked / 1000"),
+          new TableLayout("bowline_lock", NO_OWNER_COLUMNS, _ -> "free_at"),
           new TableLayout(
               "bowline_fence", NO_OWNER_COLUMNS, dialect -> dialect.toMillisSql("touched_at")));
 

@@ -44,10 +44,10 @@ public final class EarlyDeliveryTracker {
   /** Records that a delivery is too early, and will be retried. */
   synchronized void recordDeferred(NumberedDelivery delivery) {
     NavigableMap<Long, Set<Origin>> key =
-        deferredDeliveriesByKey.computeIfAbsent(delivery.rowKey, row -> new TreeMap<>());
+        deferredDeliveriesByKey.computeIfAbsent(delivery.rowKey, _ -> new TreeMap<>());
     trackedNumberCount -= key.size();
     key.tailMap(delivery.keyNumber, false).clear();
-    key.computeIfAbsent(delivery.keyNumber, number -> new HashSet<>()).add(delivery.origin);
+    key.computeIfAbsent(delivery.keyNumber, _ -> new HashSet<>()).add(delivery.origin);
     trackedNumberCount += key.size();
     Iterator<NavigableMap<Long, Set<Origin>>> oldest = deferredDeliveriesByKey.values().iterator();
     while (trackedNumberCount > MAX_TRACKED_NUMBERS && deferredDeliveriesByKey.size() > 1) {

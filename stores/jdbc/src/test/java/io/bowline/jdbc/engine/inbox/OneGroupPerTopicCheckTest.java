@@ -50,13 +50,13 @@ class OneGroupPerTopicCheckTest {
   @Test
   void anInboxRefusesASecondGroupOfATopic() {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
-      servesOneGroupOfATopicAtATime(() -> inbox.handler((message, connection) -> {}));
+      servesOneGroupOfATopicAtATime(() -> inbox.handler((_, _) -> {}));
     }
   }
 
   @Test
   void aVersionGuardRefusesASecondGroupOfATopic() {
     JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
-    servesOneGroupOfATopicAtATime(() -> guard.handler((message, connection) -> {}));
+    servesOneGroupOfATopicAtATime(() -> guard.handler((_, _) -> {}));
   }
 }

@@ -93,7 +93,7 @@ final class IdleKeySequencePurgeTest {
     for (int step = 0; ; step++) {
       String key = "key-" + step;
       CompletableFuture<Long> drawn = new CompletableFuture<>();
-      SteppedSource slow = new SteppedSource(database, step, open -> startToDraw(key, drawn));
+      SteppedSource slow = new SteppedSource(database, step, _ -> startToDraw(key, drawn));
       IdleKeySequencePurge purge = purgeOn(slow.source());
       purge.runStep(); // from a random key to the end, so the next page is the whole table
       if (slow.wasReached()) {

@@ -147,7 +147,7 @@ public final class MongoTransactionRunner {
    */
   public static ClientSession withCommitRetries(ClientSession session) {
     InvocationHandler calls =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("commitTransaction")) {
             commitWithRetries(session);
             return null;

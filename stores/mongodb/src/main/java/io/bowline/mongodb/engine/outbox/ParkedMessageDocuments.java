@@ -220,7 +220,7 @@ public final class ParkedMessageDocuments {
     try {
       Message message = OutboxRowDocument.of(row).decodeRow().message();
       return new SequenceKey(message.topic(), message.key().orElse(""));
-    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+    } catch (IllegalStateException | IllegalArgumentException _) {
       return new SequenceKey(row.getString("topic"), row.getString("key"));
     }
   }

@@ -89,7 +89,7 @@ public final class BrokerTestEnvironment implements AutoCloseable {
 
   /** The default transport, for Bowline's own producers and consumers. */
   public Connected defaultConnection() {
-    return new Connected(transport, fixture.config(), opened -> {});
+    return new Connected(transport, fixture.config(), _ -> {});
   }
 
   /** Opens another transport to the broker, which is closed at the end of the test. */
@@ -194,9 +194,9 @@ public final class BrokerTestEnvironment implements AutoCloseable {
    */
   private @Nullable Throwable awaitFailureOrNull(CompletableFuture<Receipt> send) {
     try {
-      return send.<@Nullable Throwable>handle((receipt, e) -> e)
+      return send.<@Nullable Throwable>handle((_, e) -> e)
           .get(awaitTimeout().toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       throw new AssertionFailedError("A send did not complete within " + awaitTimeout());
     } catch (Exception e) {
       throw new AssertionError("Waiting for a send", e);
@@ -411,7 +411,7 @@ public final class BrokerTestEnvironment implements AutoCloseable {
   private boolean tryCreateTopic() {
     try {
       return !createTopic(1).topic().isEmpty();
-    } catch (TransportException notYet) {
+    } catch (TransportException _) {
       return false;
     }
   }

@@ -33,7 +33,7 @@ public interface CallInterceptor {
   /** Returns a proxy of the target that passes each method call through this interceptor. */
   default <T> T wrap(Class<T> type, Object target) {
     InvocationHandler handler =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           try {
             Object result = intercept(method.getName(), () -> method.invoke(target, arguments));
             Class<?> returned = method.getReturnType();

@@ -62,7 +62,7 @@ public final class RoundRobinKeySender {
     Map<String, List<String>> keys = new TreeMap<>();
     for (String text : texts) {
       String key = text.substring(0, text.indexOf(':'));
-      keys.computeIfAbsent(key, fresh -> new ArrayList<>()).add(text);
+      keys.computeIfAbsent(key, _ -> new ArrayList<>()).add(text);
     }
     return keys;
   }

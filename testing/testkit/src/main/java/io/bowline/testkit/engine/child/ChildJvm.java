@@ -63,7 +63,7 @@ public final class ChildJvm {
    * ready.
    */
   public static ChildJvm start(Class<?> main, Settings settings) {
-    return start(main, settings, line -> false);
+    return start(main, settings, _ -> false);
   }
 
   /**
@@ -97,9 +97,9 @@ public final class ChildJvm {
       there =
           readySignal
               .completeOnTimeout(false, Patience.limit().toSeconds(), TimeUnit.SECONDS)
-              .applyToEither(process.onExit().thenApply(ended -> false), yes -> yes)
+              .applyToEither(process.onExit().thenApply(_ -> false), yes -> yes)
               .get();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
       addDiagnostic("waiting for it failed: " + e);
@@ -135,7 +135,7 @@ public final class ChildJvm {
       for (Thread reader : outputReaders) {
         reader.join(TimeUnit.SECONDS.toMillis(5));
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -203,7 +203,7 @@ public final class ChildJvm {
   public boolean awaitExit(long timeoutMillis) {
     try {
       return process.waitFor(timeoutMillis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

@@ -71,7 +71,7 @@ public final class IdProcess {
     while (true) {
       try {
         return opener.open(settings.storeAddress(), settings.sharedGeneratorName(), clock);
-      } catch (IdsUnavailable notYet) {
+      } catch (IdsUnavailable _) {
         LockSupport.parkNanos(100 * BATCH_PAUSE_NANOS);
       }
     }
@@ -86,7 +86,7 @@ public final class IdProcess {
         file.write('\n');
         drawn++;
       }
-    } catch (IdsUnavailable notNow) {
+    } catch (IdsUnavailable _) {
       LockSupport.parkNanos(10 * BATCH_PAUSE_NANOS);
     } catch (RuntimeException trouble) {
       // Ids are unavailable for now, for example because a paused process has locked a row of

@@ -49,7 +49,7 @@ public final class DockerImagePuller {
     DockerClient client = DockerClientFactory.instance().client();
     try {
       client.inspectImageCmd(name).exec();
-    } catch (NotFoundException notLocal) {
+    } catch (NotFoundException _) {
       client.pullImageCmd(name).exec(new PullImageResultCallback()).awaitCompletion();
     }
     return name;

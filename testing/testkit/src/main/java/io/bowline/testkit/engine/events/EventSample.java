@@ -95,7 +95,7 @@ public final class EventSample {
   boolean readsValue(byte[] body, JsonValues.Value value) {
     try {
       return !FieldValues.of(read(body)).equals(FieldValues.of(read(value.changeIn(body))));
-    } catch (RuntimeException noticed) {
+    } catch (RuntimeException _) {
       return true;
     }
   }

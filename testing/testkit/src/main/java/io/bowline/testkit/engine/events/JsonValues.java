@@ -35,7 +35,7 @@ record JsonValues(List<Value> values) {
       AtomicInteger next = new AtomicInteger();
       Object json = parse(body);
       replaceValues(
-          json, "", (at, value) -> next.getAndIncrement() == index ? other(value) : value);
+          json, "", (_, value) -> next.getAndIncrement() == index ? other(value) : value);
       return JsonWriter.string(json).getBytes(UTF_8);
     }
 
@@ -79,7 +79,7 @@ record JsonValues(List<Value> values) {
   private static @Nullable Object parse(byte[] body) {
     try {
       return JsonParser.any().withLazyNumbers().from(TextDecoder.decode(body));
-    } catch (JsonParserException | CharConversionException anotherFormat) {
+    } catch (JsonParserException | CharConversionException _) {
       return null;
     }
   }
@@ -102,7 +102,7 @@ record JsonValues(List<Value> values) {
   private static String normalizeTime(String text) {
     try {
       return ZonedDateTime.parse(text).toInstant().toString();
-    } catch (DateTimeParseException noTime) {
+    } catch (DateTimeParseException _) {
       return text;
     }
   }

@@ -145,6 +145,6 @@ public final class SampleFolder {
   private static int countDifferences(byte[] one, byte[] other) {
     return Arrays.equals(one, other)
         ? 0
-        : 1 + JsonValues.of(one).missingIn(JsonValues.of(other), value -> false).size();
+        : 1 + JsonValues.of(one).missingIn(JsonValues.of(other), _ -> false).size();
   }
 }

@@ -121,7 +121,7 @@ public final class ConsumerFaultScenario {
 
   private ReliableProducer openProducer(int topicIndex) {
     return new ProducerBuilder(
-            new Connected(producerTransport, config, opened -> {}), "receive-faults-" + topicIndex)
+            new Connected(producerTransport, config, _ -> {}), "receive-faults-" + topicIndex)
         .deadline(env.awaitTimeout().multipliedBy(2))
         .maxBlock(env.awaitTimeout())
         .watermarks(Duration.ofMillis(500))

@@ -51,7 +51,7 @@ public final class CrashingProcess {
             new EffectJournalWriter(settings.journal(), settings.name());
         FileAttemptStore attempts = new FileAttemptStore(attemptsFile(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
-      Connected broker = new Connected(transport, settings.config(), opened -> {});
+      Connected broker = new Connected(transport, settings.config(), _ -> {});
       // Readiness is reported before the consumer starts, since its first message may crash the
       // process.
       parent.reportReady();

@@ -60,7 +60,7 @@ final class GapStoreServer implements AutoCloseable {
         clientSockets.add(client);
         startDaemon(() -> serveClient(client), "gap-store-guest");
       }
-    } catch (SocketException closed) {
+    } catch (SocketException _) {
       // The store was closed, which has closed its server socket.
     } catch (IOException e) {
       throw new UncheckedIOException("Waiting for services", e);
@@ -76,7 +76,7 @@ final class GapStoreServer implements AutoCloseable {
         answerRequest(in, out);
         out.flush();
       }
-    } catch (EOFException | SocketException ended) {
+    } catch (EOFException | SocketException _) {
       // The client was killed, or has disconnected.
     } catch (IOException e) {
       throw new UncheckedIOException("Serving a service", e);

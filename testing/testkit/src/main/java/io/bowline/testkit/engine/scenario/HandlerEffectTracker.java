@@ -59,13 +59,13 @@ final class HandlerEffectTracker {
 
   private void onHandlerStarted(String member, String id, String topicAndKey, boolean hasKey) {
     Map<String, String> hand =
-        inProgressByMember.computeIfAbsent(member, fresh -> new LinkedHashMap<>());
+        inProgressByMember.computeIfAbsent(member, _ -> new LinkedHashMap<>());
     if (hasKey && hand.containsValue(topicAndKey)) {
       addViolation(
           member + " began " + id + " while at work on another of " + topicAndKey + ": " + hand);
     }
     hand.put(id, topicAndKey);
-    startedIdsByMember.computeIfAbsent(member, fresh -> new HashSet<>()).add(id);
+    startedIdsByMember.computeIfAbsent(member, _ -> new HashSet<>()).add(id);
   }
 
   private void onHandlerFinished(String[] journalFields) {

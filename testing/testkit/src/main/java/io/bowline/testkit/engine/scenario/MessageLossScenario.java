@@ -131,7 +131,7 @@ public final class MessageLossScenario {
   /** Runs a member until it has processed this many messages of each lane. */
   @SuppressWarnings("try") // the consumer only needs to run during the try block
   public void sendAndConsume(int messagesPerLane) {
-    try (ReliableConsumer consumer = startMember()) {
+    try (var _ = startMember()) {
       send(messagesPerLane);
       awaitHandled();
     }
@@ -143,7 +143,7 @@ public final class MessageLossScenario {
    */
   @SuppressWarnings("try") // the consumer only needs to run during the try block
   public void consumeUntilLossesReported(int messagesPerLane) {
-    try (ReliableConsumer consumer = startMember()) {
+    try (var _ = startMember()) {
       send(messagesPerLane);
       awaitHandled();
       env.await(

@@ -48,7 +48,7 @@ public final class SendWithdrawalScenario {
           Patience.config(way.address())
               .properties(fixture.config().properties())
               .confirmTimeout(env.awaitTimeout().multipliedBy(2));
-      Connected broker = new Connected(env.connect(config), config, opened -> {});
+      Connected broker = new Connected(env.connect(config), config, _ -> {});
       ReliableProducer own = new ProducerBuilder(broker, "shop").open();
       env.addCleanup(() -> own.close(Duration.ZERO));
       env.awaitReceipt(own.send(textMessage(place, "own 1")));

@@ -53,7 +53,7 @@ final class ServiceProcess {
   }
 
   private List<ReliableConsumer> startConsumers(Transport transport) {
-    Connected broker = new Connected(transport, settings.config(), opened -> {});
+    Connected broker = new Connected(transport, settings.config(), _ -> {});
     List<ReliableConsumer> consumers = new ArrayList<>();
     Optional<GapStore> store =
         settings.gapStorePort() == 0

@@ -176,7 +176,7 @@ public final class TopicGrowthScenario {
 
   private Set<Integer> finishedNumbersOf(String group, String key) {
     return finishedByGroupAndKey.computeIfAbsent(
-        List.of(group, key), first -> Collections.synchronizedSet(new LinkedHashSet<>()));
+        List.of(group, key), _ -> Collections.synchronizedSet(new LinkedHashSet<>()));
   }
 
   /** The numbers of a key that the first group has finished. */

@@ -50,7 +50,7 @@ public enum DatabaseReadinessProbe {
       socket.getOutputStream().write(request.getBytes(ISO_8859_1));
       byte[] said = socket.getInputStream().readNBytes(readyByteOffset + 1);
       return said.length > readyByteOffset && said[readyByteOffset] == expectedReadyByte;
-    } catch (IOException notYet) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -22,7 +22,7 @@ public final class FolderDeleter {
           Files.deleteIfExists(each);
         }
       }
-    } catch (NoSuchFileException alreadyGone) {
+    } catch (NoSuchFileException _) {
       // The folder is already gone, so there is nothing to delete.
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot remove the folder " + folder, e);

@@ -46,7 +46,7 @@ final class JvmWatchdog {
   private static void killAtEndOfInput(Process server) {
     try {
       System.in.transferTo(OutputStream.nullOutputStream());
-    } catch (IOException broken) {
+    } catch (IOException _) {
       // A broken pipe also means that the parent has ended.
     }
     server.destroyForcibly();

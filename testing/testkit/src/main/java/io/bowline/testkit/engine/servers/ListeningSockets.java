@@ -123,7 +123,7 @@ public final class ListeningSockets {
   private static List<String> openFiles(ProcessHandle process) {
     try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
       return files.flatMap(ListeningSockets::readLinkTarget).toList();
-    } catch (IOException | UncheckedIOException endedOrHidden) {
+    } catch (IOException | UncheckedIOException _) {
       return List.of();
     }
   }
@@ -131,7 +131,7 @@ public final class ListeningSockets {
   private static Stream<String> readLinkTarget(Path link) {
     try {
       return Stream.of(Files.readSymbolicLink(link).toString());
-    } catch (IOException closedMeanwhile) {
+    } catch (IOException _) {
       return Stream.empty();
     }
   }

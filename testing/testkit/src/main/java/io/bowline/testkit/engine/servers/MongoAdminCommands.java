@@ -27,7 +27,7 @@ public final class MongoAdminCommands {
             .formatted(hostAndPort, TIMEOUT_SECONDS);
     try (MongoClient client = MongoClients.create(address)) {
       return Optional.of(client.getDatabase("admin").runCommand(command));
-    } catch (MongoException notNow) {
+    } catch (MongoException _) {
       return Optional.empty();
     }
   }

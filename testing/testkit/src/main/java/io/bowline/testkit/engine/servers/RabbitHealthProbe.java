@@ -75,7 +75,7 @@ public final class RabbitHealthProbe {
   private Optional<HttpResponse<String>> trySend(HttpRequest request) {
     try {
       return Optional.of(client.send(request, BodyHandlers.ofString()));
-    } catch (IOException notYet) {
+    } catch (IOException _) {
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

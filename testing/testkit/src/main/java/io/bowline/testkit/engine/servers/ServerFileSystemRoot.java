@@ -97,9 +97,9 @@ public record ServerFileSystemRoot(Path path) {
               .start()
               .waitFor()
           == 0;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }

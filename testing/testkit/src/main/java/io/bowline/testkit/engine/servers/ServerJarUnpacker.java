@@ -91,7 +91,7 @@ final class ServerJarUnpacker {
     }
     try {
       Files.move(fresh, target);
-    } catch (FileAlreadyExistsException others) {
+    } catch (FileAlreadyExistsException _) {
       FolderDeleter.delete(fresh);
     }
   }

@@ -237,7 +237,7 @@ public final class ServerProcess implements AutoCloseable {
       while (true) {
         try {
           return process.waitFor(Patience.limit().toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
           interrupted = true;
         }
       }

@@ -130,7 +130,7 @@ public final class JdbcFaultInjector {
         Statement statement = raw.createStatement()) {
       raw.abort(Runnable::run);
       statement.execute("select 1");
-    } catch (SQLException expected) {
+    } catch (SQLException _) {
       // The statement on the aborted connection is meant to fail, since that makes a pool
       // discard the connection.
     }
@@ -146,7 +146,7 @@ public final class JdbcFaultInjector {
 
   private static <T> T newProxy(Class<T> type, Object target, JdbcInterceptor interceptor) {
     InvocationHandler handler =
-        (proxy, method, args) ->
+        (_, method, args) ->
             interceptor.intercept(method, () -> invokeUnwrapped(target, method, args));
     ClassLoader loader = JdbcFaultInjector.class.getClassLoader();
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, handler));

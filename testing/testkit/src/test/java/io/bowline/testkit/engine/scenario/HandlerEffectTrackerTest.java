@@ -50,7 +50,7 @@ class HandlerEffectTrackerTest {
     try (Transport transport = Transports.open(config)) {
       transport.admin().ensure(TopicSpec.of("orders").lanes(1).groups("g"));
       try (ReliableProducer producer =
-          new ProducerBuilder(new Connected(transport, config, opened -> {}), "shop").open()) {
+          new ProducerBuilder(new Connected(transport, config, _ -> {}), "shop").open()) {
         producer.send(Message.to("orders").id("a").key("k").text("one of two")).join();
         producer.send(Message.to("orders").id("b").key("k").text("two of two")).join();
         producer.send(Message.to("orders").id("c").text("free")).join();

@@ -29,7 +29,7 @@ public final class JdbcCalls {
   public static Optional<Class<?>> findDriverClass(String name) {
     try {
       return Optional.of(Class.forName(name));
-    } catch (ClassNotFoundException otherDriver) {
+    } catch (ClassNotFoundException _) {
       return Optional.empty();
     }
   }

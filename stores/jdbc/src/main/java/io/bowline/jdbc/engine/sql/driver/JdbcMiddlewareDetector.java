@@ -60,7 +60,7 @@ public final class JdbcMiddlewareDetector {
       for (Method getter : DRUID_FILTER_GETTERS) {
         step = step == null ? null : getter.invoke(step);
       }
-    } catch (ReflectiveOperationException otherVersion) {
+    } catch (ReflectiveOperationException _) {
       return false; // Druid's firewall, if there is one, then rejects the statement itself
     }
     return step instanceof List<?> filters && filters.contains("com.alibaba.druid.wall.WallFilter");
@@ -75,7 +75,7 @@ public final class JdbcMiddlewareDetector {
       Method holder = connectionClass.getMethod("getConnectionHolder");
       Method pool = holder.getReturnType().getMethod("getDataSource");
       return List.of(holder, pool, pool.getReturnType().getMethod("getFilterClassNames"));
-    } catch (NoSuchMethodException | LinkageError otherVersion) {
+    } catch (NoSuchMethodException | LinkageError _) {
       return List.of();
     }
   }
@@ -89,7 +89,7 @@ public final class JdbcMiddlewareDetector {
       return unguarded.isWrapperFor(type.get())
           ? Optional.ofNullable(unguarded.unwrap(type.get()))
           : Optional.empty();
-    } catch (SQLException | RuntimeException hidden) {
+    } catch (SQLException | RuntimeException _) {
       return Optional.empty();
     }
   }

@@ -12,7 +12,7 @@ public final class JdbcUrlRedactor {
     try {
       String url = connection.getMetaData().getURL();
       return url == null ? "a database" : redactUrl(url);
-    } catch (SQLException unknown) {
+    } catch (SQLException _) {
       return "a database";
     }
   }

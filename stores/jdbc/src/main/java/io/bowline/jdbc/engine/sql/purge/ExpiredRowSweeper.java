@@ -279,7 +279,7 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
 
   /** Like {@link #deleteOlderThan(Duration)}, for the rows of every owner. */
   public long deleteForAllOwners(Duration age) {
-    return deleteMatching(age, row -> true);
+    return deleteMatching(age, _ -> true);
   }
 
   private long deleteMatching(Duration age, Predicate<ExpiredRow> rowFilter) {

@@ -170,14 +170,14 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
           && deadlineNanos - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
       }
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     insertsAllowedWhileThrottled -= rowsToInsert;
   }
 
   private void startPass() {
-    enqueue(job -> true, false);
+    enqueue(_ -> true, false);
   }
 
   private synchronized void enqueue(Predicate<TrackedTask> selection, boolean isEarly) {

@@ -273,7 +273,7 @@ public record PurgeableRows(
     Map<byte[], List<ExpiredRow>> parts = new TreeMap<>(order);
     for (ExpiredRow row : rows) {
       parts
-          .computeIfAbsent((byte[]) row.primaryKeyValues.getFirst(), first -> new ArrayList<>())
+          .computeIfAbsent((byte[]) row.primaryKeyValues.getFirst(), _ -> new ArrayList<>())
           .add(row);
     }
     return parts;

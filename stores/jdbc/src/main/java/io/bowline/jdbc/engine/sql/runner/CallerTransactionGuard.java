@@ -35,7 +35,7 @@ public final class CallerTransactionGuard {
           return found;
         }
         found = behind;
-      } catch (ReflectiveOperationException changed) {
+      } catch (ReflectiveOperationException _) {
         return found; // an open transaction is still refused
       }
     }

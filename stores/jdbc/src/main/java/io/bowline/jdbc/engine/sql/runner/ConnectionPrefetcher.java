@@ -80,7 +80,7 @@ final class ConnectionPrefetcher {
   private static ConnectionPrefetcher of(LeaseHolder holder, DataSource source) {
     synchronized (BY_HOLDER) {
       return BY_HOLDER
-          .computeIfAbsent(holder, first -> new IdentityHashMap<>())
+          .computeIfAbsent(holder, _ -> new IdentityHashMap<>())
           .computeIfAbsent(source, ConnectionPrefetcher::new);
     }
   }

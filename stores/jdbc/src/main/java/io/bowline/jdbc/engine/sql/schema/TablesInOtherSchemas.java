@@ -87,7 +87,7 @@ public final class TablesInOtherSchemas {
         while (rows.next()) {
           tablesBySchemas
               .computeIfAbsent(
-                  List.of(rows.getString(1), rows.getString(2)), any -> new ArrayList<>())
+                  List.of(rows.getString(1), rows.getString(2)), _ -> new ArrayList<>())
               .add(rows.getString(3));
         }
       }

@@ -30,7 +30,7 @@ public final class CommitScript {
         ? dialect
             .transactionControl()
             .findScriptSyntax(watch.target())
-            .filter(any -> watch.scripts().isAccepted())
+            .filter(_ -> watch.scripts().isAccepted())
         : Optional.empty();
   }
 

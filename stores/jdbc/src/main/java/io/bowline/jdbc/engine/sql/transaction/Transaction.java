@@ -464,7 +464,7 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
 
   /** Runs a statement for its effect, such as a query for the locks that it takes. */
   public void execute(String sql, Object... values) throws SQLException {
-    runStatement(sql, values, executed -> true);
+    runStatement(sql, values, _ -> true);
   }
 
   /**

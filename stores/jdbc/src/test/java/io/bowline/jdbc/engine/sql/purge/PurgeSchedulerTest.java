@@ -177,7 +177,7 @@ final class PurgeSchedulerTest {
           try {
             end.await();
             ended.complete("by itself");
-          } catch (InterruptedException interrupted) {
+          } catch (InterruptedException _) {
             ended.complete("interrupted");
           }
           return StepResult.DONE;

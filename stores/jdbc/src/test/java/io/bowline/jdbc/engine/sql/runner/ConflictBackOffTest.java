@@ -33,7 +33,7 @@ final class ConflictBackOffTest {
 
   @Test
   void aStorePausesBetweenItsAttempts() {
-    assertThrows(JdbcStoreException.class, () -> transactions.run("A test", any -> loseDeadlock()));
+    assertThrows(JdbcStoreException.class, () -> transactions.run("A test", _ -> loseDeadlock()));
     assertThreadHasWaited();
   }
 
@@ -41,7 +41,7 @@ final class ConflictBackOffTest {
   void theWorkOfAnOutboxPausesBetweenItsAttempts() {
     assertThrows(
         SQLException.class,
-        () -> OutboxTransactionRunner.runWithRetries(transactions, any -> loseDeadlock()));
+        () -> OutboxTransactionRunner.runWithRetries(transactions, _ -> loseDeadlock()));
     assertThreadHasWaited();
   }
 

@@ -84,7 +84,7 @@ final class JdbcTransactionRunnerIT {
     schema.create();
     schema.create();
     JdbcTransactionRunner needing = new JdbcTransactionRunner(database, TestDatabases.LANES);
-    int answer = needing.run("A test", transaction -> 7);
+    int answer = needing.run("A test", _ -> 7);
     assertEquals(7, answer);
   }
 

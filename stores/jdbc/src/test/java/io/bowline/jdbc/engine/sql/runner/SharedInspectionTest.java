@@ -34,7 +34,7 @@ final class SharedInspectionTest {
           Proxy.newProxyInstance(
               getClass().getClassLoader(),
               new Class<?>[] {DataSource.class},
-              (self, method, arguments) ->
+              (_, method, _) ->
                   switch (method.getName()) {
                     case "hashCode" -> 1;
                     case "equals" -> true;
@@ -75,7 +75,7 @@ final class SharedInspectionTest {
   @Test
   void oneStartInspectsOnceAndTheNextOneAgain() throws SQLException {
     for (int starts = 1; starts <= 2; starts++) {
-      StartAnswers.shareDuring(() -> List.of(1, 2, 3).forEach(any -> openAndUse(TABLE)));
+      StartAnswers.shareDuring(() -> List.of(1, 2, 3).forEach(_ -> openAndUse(TABLE)));
       assertEquals(starts, countInspections());
     }
   }

@@ -81,7 +81,7 @@ final class ConnectionWatchTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {type},
-            (self, method, arguments) -> {
+            (_, method, arguments) -> {
               calls.add(describe(method, arguments == null ? new Object[0] : arguments));
               if (failureOfDriver != null) {
                 throw failureOfDriver;
@@ -129,7 +129,7 @@ final class ConnectionWatchTest {
     failureOfDriver = null;
     watch = newWatch();
     Connection connection = watch.connection();
-    assertTrue(watch.tryHold(any -> write));
+    assertTrue(watch.tryHold(_ -> write));
     Object opened =
         switch (type.getSimpleName()) {
           case "Statement" -> connection.createStatement();
@@ -139,7 +139,7 @@ final class ConnectionWatchTest {
           case "DatabaseMetaData" -> connection.getMetaData();
           default -> connection;
         };
-    assertTrue(watch.tryHold(any -> write));
+    assertTrue(watch.tryHold(_ -> write));
     calls.clear();
     return opened;
   }
@@ -174,7 +174,7 @@ final class ConnectionWatchTest {
       }
       if (result != null && Proxy.isProxyClass(result.getClass())) {
         assertTrue(calls.contains(WRITE), call + " reveals the driver only after the write");
-        assertFalse(watch.tryHold(any -> write), call + " ends the holding");
+        assertFalse(watch.tryHold(_ -> write), call + " ends the holding");
       }
     }
   }
