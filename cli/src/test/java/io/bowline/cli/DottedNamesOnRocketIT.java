@@ -92,9 +92,7 @@ final class DottedNamesOnRocketIT {
         shop.send(Message.to(topic).key(id).id(id).text(id)).join();
       }
     }
-    bowline
-        .consumer(spec, shipping)
-        .start(parcels.handler((order, _) -> shipped.add(order.id())));
+    bowline.consumer(spec, shipping).start(parcels.handler((order, _) -> shipped.add(order.id())));
     bowline
         .consumer(spec, billing)
         .start(

@@ -137,7 +137,8 @@ final class ReleasedAnswersTest {
     run("outbox park STORE trades beans user-9 --reason repair");
     run("outbox retry STORE trades --all");
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
-    outbox.unpark(outbox.parked(1).getFirst().token()); // --all no longer releases what a person parked
+    outbox.unpark(
+        outbox.parked(1).getFirst().token()); // --all no longer releases what a person parked
     run("outbox list STORE trades --limit 1");
     compare("store-answers.txt");
   }

@@ -185,8 +185,7 @@ public final class TravellingOrders implements AutoCloseable {
     TopicSpec ofLedger = TopicSpec.of(topic).lanes(2).groups(ledger).deadLetters(ledger + ".dead");
     bowline.admin().ensure(ofLedger);
     send("carl", "bad-second");
-    try (ReliableConsumer _ =
-        bowline.consumer(ofLedger, ledger).start(TravellingOrders::bill)) {
+    try (ReliableConsumer _ = bowline.consumer(ofLedger, ledger).start(TravellingOrders::bill)) {
       Patience.until("it is dead", () -> backlog(ledger + ".dead", ledger + ".replay") == 1);
     }
     Result found =

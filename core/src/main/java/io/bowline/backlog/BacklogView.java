@@ -94,8 +94,7 @@ public record BacklogView(
           long messages = leavesOut ? left + ours.messages() : left;
           lanes.put(lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
         });
-    held.forEach(
-        (lane, ours) -> lanes.computeIfAbsent(lane, _ -> laneFromHeldMessages(ours, now)));
+    held.forEach((lane, ours) -> lanes.computeIfAbsent(lane, _ -> laneFromHeldMessages(ours, now)));
     return new BacklogView(
         OptionalLong.of(leavesOut ? reported.messages() + all : reported.messages()),
         lanes,

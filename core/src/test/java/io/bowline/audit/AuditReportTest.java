@@ -79,8 +79,7 @@ final class AuditReportTest {
   @Test
   void aFactThatIsUnknownCannotBeJudged() {
     assertEquals(GOOD, Fact.of(3).judge(COPIES, _ -> GOOD));
-    assertEquals(
-        UNREAD, Fact.<Integer>unknown("no right", "grant it").judge(COPIES, _ -> GOOD));
+    assertEquals(UNREAD, Fact.<Integer>unknown("no right", "grant it").judge(COPIES, _ -> GOOD));
     assertEquals(
         UNREAD,
         Fact.<Integer>unknown("no right", "grant it").then(Fact::of).judge(COPIES, _ -> GOOD));

@@ -59,8 +59,7 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
   /** A handler whose messages belong to several databases. */
   public static Handler routed(
       Handler work, Function<Received, String> bulkheadOf, int maxDatabases) {
-    HandlerStores.Routing routing =
-        new HandlerStores.Routing(_ -> "", bulkheadOf, maxDatabases);
+    HandlerStores.Routing routing = new HandlerStores.Routing(_ -> "", bulkheadOf, maxDatabases);
     return new StoreHandler(HandlerStores.routedInbox(RETENTION, routing), work);
   }
 

@@ -150,8 +150,7 @@ class BlockIdsTest {
 
   @Test
   void aStoreMayGiveFewerNumbersThanWereAskedFor() {
-    BlockIds ids =
-        BlockIds.of(_ -> new IdBlock(counter.reserve(2).first(), 2)).prefix("").open();
+    BlockIds ids = BlockIds.of(_ -> new IdBlock(counter.reserve(2).first(), 2)).prefix("").open();
     for (int i = 1; i <= 7; i++) {
       assertEquals("" + i, ids.next());
     }

@@ -187,7 +187,8 @@ class ProducerPipelineTest {
             .toList();
     assertEquals(1, warnings.size(), warnings.toString());
     assertTrue(
-        warnings.getFirst().contains(id) && warnings.getFirst().contains("number 2"), warnings::toString);
+        warnings.getFirst().contains(id) && warnings.getFirst().contains("number 2"),
+        warnings::toString);
   }
 
   /** Connections are cut anywhere; what was behind the cut on the same connection is not stored. */

@@ -176,8 +176,7 @@ public final class ScriptedTransport implements Transport {
 
   /** What builders are given if the address is that of the in-memory broker. */
   public Connected connectedInMemory() {
-    return new Connected(
-        this, TransportConfig.of(BrokerAddress.parse("memory://test")), _ -> {});
+    return new Connected(this, TransportConfig.of(BrokerAddress.parse("memory://test")), _ -> {});
   }
 
   /** The next try of a send, in the order of their coming. */

@@ -82,8 +82,7 @@ final class RetryingService implements AutoCloseable {
   private ReliableConsumer start(
       FailingTopic topic, Breakpoint breakpoint, UnaryOperator<ConsumerBuilder> settings) {
     RetryStore store = JdbcRetryStore.in(breakpoint.wrap(DataSource.class, database));
-    Connected broker =
-        new Connected(breakpoint.wrap(Transport.class, transport), config, _ -> {});
+    Connected broker = new Connected(breakpoint.wrap(Transport.class, transport), config, _ -> {});
     ConsumerBuilder member =
         new ConsumerBuilder(broker, topic.name(), topic.group())
             .retry(Retry.forever().backoff(BACKOFF, BACKOFF))

@@ -135,11 +135,7 @@ final class SameProgramIT {
       run(
           "start at a time",
           () ->
-              bowline
-                  .consumer(topic, topic + "-timed")
-                  .from(Instant.EPOCH)
-                  .start(_ -> {})
-                  .close());
+              bowline.consumer(topic, topic + "-timed").from(Instant.EPOCH).start(_ -> {}).close());
 
       admin.ensure(TopicSpec.of(topic + "-unread").lanes(1));
       transport.lanes(topic + "-unread");

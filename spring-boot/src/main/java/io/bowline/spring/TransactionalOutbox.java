@@ -64,9 +64,7 @@ public class TransactionalOutbox {
    * @param database that of the outbox
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
-    this(
-        new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null),
-        textAndBytesConverter());
+    this(new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null), textAndBytesConverter());
     applicationSuppliedOutbox = outbox;
   }
 
@@ -78,8 +76,7 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
     this(
-        new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null),
-        valueMessagesFor(codecs));
+        new JdbcOutboxWriter(outbox.name(), _ -> outbox, database, null), valueMessagesFor(codecs));
     applicationSuppliedOutbox = outbox;
   }
 

@@ -119,8 +119,7 @@ final class BowlineTesterTest {
           BowlineTester tester = context.getBean(BowlineTester.class);
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
           Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
-          inTransaction(
-              context, _ -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
+          inTransaction(context, _ -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
           inTransaction(
               context, _ -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
           tester.awaitIdle(Patience.limit());

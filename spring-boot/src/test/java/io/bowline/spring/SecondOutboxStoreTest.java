@@ -301,9 +301,7 @@ final class SecondOutboxStoreTest {
 
   @Test
   void anInstanceWithoutARelayLogsNothing() {
-    shop.with(WithSameName.class)
-        .property("bowline.outbox.relay.enabled", "false")
-        .run(_ -> {});
+    shop.with(WithSameName.class).property("bowline.outbox.relay.enabled", "false").run(_ -> {});
     assertEquals(List.of(), warnings());
   }
 

@@ -397,8 +397,7 @@ final class SharedTransactionsIT {
     run(service -> {
       service.jdbc.update("insert into ledger (id, version) values (1, 0)");
       service.steps.listener =
-          (_, _) ->
-              service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
+          (_, _) -> service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
       service.handle(orders());
       assertEquals(List.of(ORDERS), service.numbers("version from ledger"));
     });
@@ -692,8 +691,7 @@ final class SharedTransactionsIT {
           ConnectionLog log = new ConnectionLog()) {
         session.setAutoCommit(false);
         migration.execute("lock table booking");
-        service.steps.listener =
-            (_, _) -> service.jdbc.execute("set local lock_timeout = '1ms'");
+        service.steps.listener = (_, _) -> service.jdbc.execute("set local lock_timeout = '1ms'");
         orders().forEach(one -> service.context.getBean(BowlineSender.class).send(one).join());
         service.context.getBean(ListenerRegistry.class).start(GROUP);
 

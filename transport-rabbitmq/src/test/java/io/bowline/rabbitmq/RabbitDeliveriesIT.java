@@ -88,9 +88,7 @@ class RabbitDeliveriesIT {
       AtomicInteger fetched = new AtomicInteger();
       plain.basicQos(3);
       plain.basicConsume(
-          RabbitNames.queue(dead, "g.replay", 0),
-          (_, _) -> fetched.incrementAndGet(),
-          _ -> {});
+          RabbitNames.queue(dead, "g.replay", 0), (_, _) -> fetched.incrementAndGet(), _ -> {});
       Patience.until("three are fetched", () -> fetched.get() == 3);
     }
     for (int limit : List.of(3, count)) {

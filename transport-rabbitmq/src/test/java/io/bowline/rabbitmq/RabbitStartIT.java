@@ -39,7 +39,8 @@ final class RabbitStartIT {
 
   @Test
   void aConsumerAsksOnlyForItsQueuesAfterItsTopicsWereEnsured() throws IOException {
-    int port = Integer.parseInt(env.config().address().hosts(5672).getFirst().replaceFirst(".*:", ""));
+    int port =
+        Integer.parseInt(env.config().address().hosts(5672).getFirst().replaceFirst(".*:", ""));
     try (DeclarationCounter broker = new DeclarationCounter(port)) {
       Transport service = env.open(Patience.config(broker.address()));
       service.admin().ensure(spec);
@@ -62,7 +63,8 @@ final class RabbitStartIT {
 
   @Test
   void theQueuesOfOnlyOneTopicAreCreatedAtATime() throws IOException {
-    int port = Integer.parseInt(env.config().address().hosts(5672).getFirst().replaceFirst(".*:", ""));
+    int port =
+        Integer.parseInt(env.config().address().hosts(5672).getFirst().replaceFirst(".*:", ""));
     try (DeclarationCounter broker = new DeclarationCounter(port)) {
       Transport service = env.open(Patience.config(broker.address()));
       ParallelTasks.runConcurrently(

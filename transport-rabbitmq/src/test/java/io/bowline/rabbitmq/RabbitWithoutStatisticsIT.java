@@ -143,13 +143,16 @@ final class RabbitWithoutStatisticsIT {
     try {
       Patience.until(
           "the audit reports the alarm",
-          () -> bowline.audit("alarmed").topics().getFirst().finding("alarms").status() == Status.FAIL);
+          () ->
+              bowline.audit("alarmed").topics().getFirst().finding("alarms").status()
+                  == Status.FAIL);
     } finally {
       server.control("set_vm_memory_high_watermark", "0.6");
     }
     Patience.until(
         "the alarm has ended",
-        () -> bowline.audit("alarmed").topics().getFirst().finding("alarms").status() == Status.PASS);
+        () ->
+            bowline.audit("alarmed").topics().getFirst().finding("alarms").status() == Status.PASS);
   }
 
   @Test

@@ -78,8 +78,7 @@ import org.apache.rocketmq.shaded.io.grpc.stub.StreamObserver;
 public final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable {
   private final Server server;
   private final List<SendMessageRequest> sends = new CopyOnWriteArrayList<>();
-  private volatile Function<SendMessageRequest, Optional<Code>> answer =
-      _ -> Optional.of(Code.OK);
+  private volatile Function<SendMessageRequest, Optional<Code>> answer = _ -> Optional.of(Code.OK);
   private volatile Code receiveAnswer = Code.MESSAGE_NOT_FOUND;
   private final AtomicReference<List<String>> undelivered = new AtomicReference<>(List.of());
   private final List<AckMessageRequest> acknowledgements = new CopyOnWriteArrayList<>();

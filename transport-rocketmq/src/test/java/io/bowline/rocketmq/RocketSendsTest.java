@@ -196,11 +196,7 @@ final class RocketSendsTest {
   private static void sentAgain(Transport transport) {
     Patience.until(
         "a send is confirmed again",
-        () ->
-            transport
-                .send(message("k", "again"))
-                .handle((_, failure) -> failure == null)
-                .join());
+        () -> transport.send(message("k", "again")).handle((_, failure) -> failure == null).join());
   }
 
   @Test

@@ -19,8 +19,7 @@ final class SpringConsumerAdapters {
   static ConsumerUnderTest.Opener kafka(String address) {
     return task -> {
       ContainerProperties properties = new ContainerProperties(task.topicAndGroup.topic());
-      properties.setMessageListener(
-          (MessageListener<String, byte[]>) _ -> task.handleOneMessage());
+      properties.setMessageListener((MessageListener<String, byte[]>) _ -> task.handleOneMessage());
       var consumers =
           new DefaultKafkaConsumerFactory<String, byte[]>(
               KafkaBenchmarkBroker.consumerSettings(address, task.topicAndGroup.group()));

@@ -194,8 +194,8 @@ record MovePlan(
     request.deadLetterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(groupsOfNamedTopics)));
     for (TopicBrokerPlacement one : readers) {
       one.deadLetterAndShedTopics()
-          .forEach(dead ->
-              letters.computeIfAbsent(dead, _ -> new TreeSet<>()).add(one.owner().name()));
+          .forEach(
+              dead -> letters.computeIfAbsent(dead, _ -> new TreeSet<>()).add(one.owner().name()));
     }
     return letters;
   }

@@ -75,8 +75,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
     List<Parked> all = keySelection.all ? outbox.parked(MAX_PARKED_KEYS_READ + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {
-      done.computeIfAbsent(
-          token, _ -> outbox.findParked(token).filter(this::retryKey).isPresent());
+      done.computeIfAbsent(token, _ -> outbox.findParked(token).filter(this::retryKey).isPresent());
     }
     boolean complete = all.size() <= MAX_PARKED_KEYS_READ;
     boolean fine = complete && !done.containsValue(false);

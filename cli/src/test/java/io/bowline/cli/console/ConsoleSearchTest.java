@@ -188,10 +188,7 @@ final class ConsoleSearchTest {
     orders.travel();
     try (JdbcInbox inbox = JdbcInbox.in(orders.database, "loyalty").open();
         ReliableConsumer _ =
-            orders
-                .bowline
-                .consumer(orders.topic, "loyalty")
-                .start(inbox.handler((_, _) -> {}))) {
+            orders.bowline.consumer(orders.topic, "loyalty").start(inbox.handler((_, _) -> {}))) {
       Patience.until(
           "loyalty has applied all",
           () -> orders.bowline.admin().backlog(orders.topic, "loyalty").messages() == 0);

@@ -183,7 +183,8 @@ final class ChangedServiceTest {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
       Handler handler = inbox.handler((_, _) -> {});
       ReliableConsumer rolledBack = real.consumer("orders", "billing").start(handler);
-      assertTrue(awaitWarnings("has 1 message in the retry store").getFirst().contains("mode=drain"));
+      assertTrue(
+          awaitWarnings("has 1 message in the retry store").getFirst().contains("mode=drain"));
       rolledBack.close();
 
       real.consumer("orders", "billing").drainRetryStore(store).start(handler);

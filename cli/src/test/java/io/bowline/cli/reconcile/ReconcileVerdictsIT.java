@@ -438,7 +438,8 @@ final class ReconcileVerdictsIT {
       shop.lose(
           IntStream.range(0, 5_100).mapToObj(i -> shop.order("o" + i).key("k" + i % 500)).toList());
       long last =
-          Long.parseLong(shop.sender.run("select max(sent_at) from bowline_outbox_sent").getFirst());
+          Long.parseLong(
+              shop.sender.run("select max(sent_at) from bowline_outbox_sent").getFirst());
       shop.sender.run("update bowline_outbox_sent set sent_at = ?", last);
       shop.sender.run("update bowline_outbox_number set recorded = ?", last);
 

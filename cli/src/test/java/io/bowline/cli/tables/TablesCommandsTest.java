@@ -102,11 +102,7 @@ final class TablesCommandsTest {
   @Test
   void aRemovedGroupIsNoLongerReconciled() {
     for (String group : List.of("old", "new")) {
-      HandlerStores.of(
-              JdbcInbox.in(database, group)
-                  .purgeByHand()
-                  .open()
-                  .handler((_, _) -> {}))
+      HandlerStores.of(JdbcInbox.in(database, group).purgeByHand().open().handler((_, _) -> {}))
           .ledger()
           .orElseThrow()
           .recordGroup("beans", group, null, Duration.ZERO);

@@ -205,9 +205,7 @@ public record HandlerStores(
   public Optional<LetterLog> lettersIn(String databaseName) {
     return routing != null
         ? routing.lettersIn.apply(databaseName)
-        : Optional.ofNullable(database)
-            .filter(_ -> databaseName.isEmpty())
-            .map(Database::letters);
+        : Optional.ofNullable(database).filter(_ -> databaseName.isEmpty()).map(Database::letters);
   }
 
   /** Names the database of a message; empty if the handler has at most one. */

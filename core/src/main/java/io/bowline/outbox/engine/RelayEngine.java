@@ -164,8 +164,7 @@ public final class RelayEngine implements AutoCloseable {
     this.ageMeters =
         new OutboxAgeMeters(settings.registry(), outboxLabel, backlogCounter.lastCount());
     this.senderPool =
-        machine.pool(
-            MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, _) -> late.run());
+        machine.pool(MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, _) -> late.run());
     this.brokerChangeHold =
         RelayBrokerChangeHold.of(
             settings.producer().broker(), PlacementStore.of(store), store.name(), outboxLabel);

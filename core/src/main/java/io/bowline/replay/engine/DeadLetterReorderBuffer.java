@@ -92,8 +92,7 @@ final class DeadLetterReorderBuffer {
     Map<LaneScopedName, Queue<PolledLetter>> ofKeys = new HashMap<>();
     polled.stream()
         .sorted(Comparator.comparingInt(PolledLetter::ageRank).reversed())
-        .forEach(
-            one -> ofKeys.computeIfAbsent(one.keyInLane(), _ -> new ArrayDeque<>()).add(one));
+        .forEach(one -> ofKeys.computeIfAbsent(one.keyInLane(), _ -> new ArrayDeque<>()).add(one));
     Set<Integer> moved = new HashSet<>();
     letters.clear();
     for (PolledLetter place : polled) {

@@ -252,8 +252,7 @@ class ConsumerDedupeTest {
   void batchesAreRefused() {
     fixture.builder.dedupe(store);
     IllegalStateException refused =
-        assertThrows(
-            IllegalStateException.class, () -> fixture.builder.startBatches(2, _ -> {}));
+        assertThrows(IllegalStateException.class, () -> fixture.builder.startBatches(2, _ -> {}));
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("one by one"), said);
   }

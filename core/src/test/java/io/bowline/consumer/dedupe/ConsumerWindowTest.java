@@ -18,7 +18,6 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
-import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerStores;

@@ -175,8 +175,7 @@ final class HandlerKindsTest {
 
   /** In a service that declares its groups, the check does not wait for them to start. */
   private static ConsumerBuilder withinService(ConsumerBuilder builder) {
-    return builder.withinService(
-        new ServiceDescription((_, _) -> false, null, true, false, null));
+    return builder.withinService(new ServiceDescription((_, _) -> false, null, true, false, null));
   }
 
   private GapStore gapStoreInDatabase() {

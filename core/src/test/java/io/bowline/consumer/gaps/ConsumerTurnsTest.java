@@ -164,7 +164,8 @@ class ConsumerTurnsTest {
     while (toldByOne.isEmpty() && toldByOther.isEmpty()) {
       does(number % 2 == 0 ? a : b, number++);
     }
-    assertEquals("4-5", numbers(toldByOne.isEmpty() ? toldByOther.getFirst() : toldByOne.getFirst()));
+    assertEquals(
+        "4-5", numbers(toldByOne.isEmpty() ? toldByOther.getFirst() : toldByOne.getFirst()));
   }
 
   /** It was frozen, and another member did what it held. */

@@ -98,8 +98,7 @@ final class TurnsModel {
         turns.onMessageArrived(0, List.of(delivery), completed, now);
         var seen = detector.onMessageArrived(0, message, false, now);
         assert seen != null;
-        held.addArrived(
-            new InFlightMessage(delivery, held.getOrCreateLane(0), message, _ -> {}));
+        held.addArrived(new InFlightMessage(delivery, held.getOrCreateLane(0), message, _ -> {}));
       }
     }
 

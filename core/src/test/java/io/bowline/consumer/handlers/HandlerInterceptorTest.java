@@ -60,8 +60,7 @@ class HandlerInterceptorTest {
         switch (kind) {
           case "single" -> builder.start(_ -> events.add("handler"));
           case "async" ->
-              builder.startAsync(
-                  _ -> CompletableFuture.completedFuture(events.add("handler")));
+              builder.startAsync(_ -> CompletableFuture.completedFuture(events.add("handler")));
           case "batches" -> builder.startBatches(5, _ -> events.add("handler"));
           default -> builder.startBatchesAcrossKeys(5, _ -> events.add("handler"));
         };

@@ -65,10 +65,8 @@ final class ConsumerLimitChangeTest {
       case ASYNCHRONOUS -> builder.startAsync(_ -> openCall());
       case BATCHES -> builder.startBatchesAcrossKeys(2, _ -> openCall().get());
       case SHARED_TRANSACTIONS ->
-          builder.startSharingTransactions(
-              2, _ -> openCall().get(), IllegalStateException::new);
-      case BULKHEADS ->
-          builder.start(FakeDatabase.routed(_ -> openCall().get(), _ -> "one", 3));
+          builder.startSharingTransactions(2, _ -> openCall().get(), IllegalStateException::new);
+      case BULKHEADS -> builder.start(FakeDatabase.routed(_ -> openCall().get(), _ -> "one", 3));
     };
   }
 

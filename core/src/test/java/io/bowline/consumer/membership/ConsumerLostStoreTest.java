@@ -122,8 +122,7 @@ class ConsumerLostStoreTest {
     TroubledRetryStore store = new TroubledRetryStore();
     store.before = (_, _) -> callStore();
 
-    assertLeavesAndReturns(
-        "retry store", builder.retryStore(store, Duration.ZERO).start(_ -> {}));
+    assertLeavesAndReturns("retry store", builder.retryStore(store, Duration.ZERO).start(_ -> {}));
   }
 
   @Test
@@ -131,8 +130,7 @@ class ConsumerLostStoreTest {
     TroubledRetryStore store = new TroubledRetryStore();
     AtomicInteger callsSinceLease = new AtomicInteger();
     store.before =
-        (method, _) ->
-            callsSinceLease.updateAndGet(n -> method.equals("lease") ? 0 : n + 1);
+        (method, _) -> callsSinceLease.updateAndGet(n -> method.equals("lease") ? 0 : n + 1);
     ReliableConsumer consumer = builder.drainRetryStore(store).start(new Inbox());
     try {
       cutOff = true;

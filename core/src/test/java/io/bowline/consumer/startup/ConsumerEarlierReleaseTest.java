@@ -72,11 +72,7 @@ final class ConsumerEarlierReleaseTest {
     boolean usesStores = HandlerStores.of(handler).isInbox();
     builder.withinService(
         new ServiceDescription(
-            (name, _) -> name.equals(group),
-            new UnusedRetryStore(),
-            usesStores,
-            false,
-            null));
+            (name, _) -> name.equals(group), new UnusedRetryStore(), usesStores, false, null));
     consumers.add(builder.start(handler));
   }
 

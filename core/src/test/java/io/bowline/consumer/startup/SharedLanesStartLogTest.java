@@ -58,8 +58,7 @@ final class SharedLanesStartLogTest {
 
   @Test
   void aConsumerThatCanHaveNoStoreGetsNoWarning() {
-    assertFalse(
-        logOfStart(sharing(), new FakeDatabase().versionGuard(_ -> {})).contains(WARNING));
+    assertFalse(logOfStart(sharing(), new FakeDatabase().versionGuard(_ -> {})).contains(WARNING));
     assertNoWarning(sharing().orderAsReceived());
     assertNoWarning(sharingInService(null, false));
     assertNoWarning(sharingInService(new InMemoryRetryStore(), true));
@@ -69,8 +68,7 @@ final class SharedLanesStartLogTest {
   private static ConsumerBuilder sharingInService(
       @Nullable RetryStore store, boolean hasVersionGuard) {
     return sharing()
-        .withinService(
-            new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
+        .withinService(new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
   }
 
   @Test

@@ -126,8 +126,7 @@ final class RelayEngineTest {
         (Transport)
             Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, calls);
-    Connected connected =
-        new Connected(watched, broker.connected(Await.limit()).config(), _ -> {});
+    Connected connected = new Connected(watched, broker.connected(Await.limit()).config(), _ -> {});
     started = OutboxRelay.of(new OneRow(), new ProducerBuilder(connected, "trades")).start();
     broker.nextSend().fail(Verdict.NOT_STORED);
     broker.nextSend();

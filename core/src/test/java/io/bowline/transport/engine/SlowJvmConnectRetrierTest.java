@@ -46,8 +46,7 @@ final class SlowJvmConnectRetrierTest {
   void aBrokerThatIsAwayOrRefusesIsTriedOnce() {
     assertEquals(1, attemptsUntilGivenUp(loading(1), Verdict.UNKNOWN));
     assertEquals(1, attemptsUntilGivenUp(loading(80), Verdict.REFUSED));
-    SlowJvmConnectRetrier failsEarly =
-        new SlowJvmConnectRetrier(_ -> new CompletableFuture<>());
+    SlowJvmConnectRetrier failsEarly = new SlowJvmConnectRetrier(_ -> new CompletableFuture<>());
     assertEquals(1, attemptsUntilGivenUp(failsEarly, Verdict.UNKNOWN));
   }
 

@@ -91,8 +91,7 @@ final class BeanShopIT {
       List<String> lines = output().lines().toList();
       assertFalse(output().contains("\tat "), this::output);
       assertTrue(lines.getFirst().endsWith("for up to 30 s"), this::output);
-      assertTrue(
-          lines.getLast().matches("No .*127.0.0.1:" + port + ".*"), this::output);
+      assertTrue(lines.getLast().matches("No .*127.0.0.1:" + port + ".*"), this::output);
       assertFalse(output().contains("secret"), this::output);
     }
   }

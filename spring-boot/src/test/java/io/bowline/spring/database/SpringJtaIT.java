@@ -163,8 +163,7 @@ final class SpringJtaIT {
       Exception refused =
           assertThrows(
               IllegalStateException.class,
-              () ->
-                  other.executeWithoutResult(_ -> outbox.append(Shop.TOPIC, "anna", "lost")));
+              () -> other.executeWithoutResult(_ -> outbox.append(Shop.TOPIC, "anna", "lost")));
       assertTrue(refused.toString().contains("not one of the data source"), refused::toString);
     });
   }

@@ -80,8 +80,7 @@ final class ChangingEventsTest {
   void aNewTypeThatReachesTheOldVersionIsReplayedToTheNewOne() {
     next.with("group=" + Billing.GROUP, "bowline.listener.auto-startup=false")
         .run(second -> {
-          old.run(
-              _ -> assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
+          old.run(_ -> assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
           assertThat(old.deadLetters())
               .singleElement()
               .asString()

@@ -265,8 +265,8 @@ final class DeclaredEventsTest {
   void aGenericEventIsReadOnlyWithAnyContent() {
     new Billing(OneContent.class).isRefused("Envelope is wrong, since its type parameters");
     Billing billing = new Billing(AnyContent.class);
-    billing.run(_ ->
-        assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
+    billing.run(
+        _ -> assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
   }
 
   static class WithoutDeadLetters {

@@ -160,8 +160,7 @@ public final class DecodedClassRoutingTest {
             .with(
                 "bowline.values.deserializer=" + FailingOnce.class.getName(),
                 "bowline.listener.unknown-types=skip");
-    billing.run(
-        _ -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
+    billing.run(_ -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
   }
 
   /** Reads the class from a header, as Apicurio does. An empty body is a value with defaults. */

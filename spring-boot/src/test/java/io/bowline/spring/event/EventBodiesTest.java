@@ -441,8 +441,8 @@ final class EventBodiesTest {
   @Test
   void anOwnCodecMayReadAnEmptyBodyAsAnEmptyEvent() {
     Billing billing = new Billing(Clearing.class, EmptyEvents.class);
-    billing.run(_ ->
-        assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
+    billing.run(
+        _ -> assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
   }
 
   @Test
@@ -450,8 +450,7 @@ final class EventBodiesTest {
     Billing billing =
         new Billing(Reading.class)
             .with("spring.jackson.deserialization.fail-on-null-for-primitives=false");
-    billing.run(
-        _ -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
+    billing.run(_ -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
   }
 
   static final class Prefixed {

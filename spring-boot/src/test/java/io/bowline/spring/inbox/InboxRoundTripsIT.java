@@ -130,9 +130,7 @@ final class InboxRoundTripsIT {
     List<String> seen = new ArrayList<>();
     for (String id : List.of("first", "later")) {
       handle(
-          id,
-          (_, _) ->
-              seen.add(show("transaction_isolation") + " " + show("application_name")));
+          id, (_, _) -> seen.add(show("transaction_isolation") + " " + show("application_name")));
     }
     assertThrows(
         IllegalStateException.class,

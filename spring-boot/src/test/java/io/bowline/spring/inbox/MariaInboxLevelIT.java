@@ -154,8 +154,7 @@ final class MariaInboxLevelIT {
             .open()) {
       inbox.handler((_, _) -> {}).handle(message("first"));
       failing.set(true);
-      assertThrows(
-          Postponed.class, () -> inbox.handler((_, _) -> {}).handle(message("m")));
+      assertThrows(Postponed.class, () -> inbox.handler((_, _) -> {}).handle(message("m")));
       assertConnectionIsAsItCame();
     }
   }

@@ -126,7 +126,8 @@ final class SpringInboxTest {
       log.detachAppender(warnings);
     }
     assertEquals(1, warnings.list.size());
-    assertTrue(warnings.list.getFirst().getMessage().contains("REQUIRES_NEW"), warnings.list::toString);
+    assertTrue(
+        warnings.list.getFirst().getMessage().contains("REQUIRES_NEW"), warnings.list::toString);
   }
 
   /** The service marks the transaction, so it cannot be committed whatever the handler does. */

@@ -249,8 +249,7 @@ final class JobAtShutdownTest {
         .run(staying -> {
           int lanes = staying.getBean(OutboxStore.class).lanes();
           Patience.until("the first relay has every lane", () -> lanesOf(staying) == lanes);
-          closing.run(
-              _ -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
+          closing.run(_ -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
         });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
   }

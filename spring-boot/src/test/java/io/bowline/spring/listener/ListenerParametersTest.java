@@ -324,8 +324,7 @@ final class ListenerParametersTest {
   @Test
   void validOnATypeArgumentIsApplied() {
     Billing billing = new Billing(WithValidElement.class, LocalValidatorFactoryBean.class);
-    billing.run(
-        _ -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
+    billing.run(_ -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
   }
 
   static class WithValidArray extends Billing.Noting {
@@ -369,8 +368,7 @@ final class ListenerParametersTest {
   void validOnElementsWithoutAValidatorIsLoggedAndTheListenerWorks(Class<?> listener) {
     Billing billing = new Billing(listener);
     try (ConnectionLog log = new ConnectionLog()) {
-      billing.run(
-          _ -> assertEquals(List.of(1), billing.handle(Billing.order("[{\"beans\":-1}]"))));
+      billing.run(_ -> assertEquals(List.of(1), billing.handle(Billing.order("[{\"beans\":-1}]"))));
       List<String> warnings = log.warnings();
       assertEquals(
           1,
@@ -415,7 +413,7 @@ final class ListenerParametersTest {
   @Test
   void aMethodOfAGenericInterfaceIsCalledThroughAJdkProxy() {
     Billing billing = new Billing(JdkProxies.class, Billing.Noting.class, Adapter.class);
-    billing.run(_ ->
-        assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
+    billing.run(
+        _ -> assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
   }
 }

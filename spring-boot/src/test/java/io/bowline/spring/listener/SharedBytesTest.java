@@ -50,7 +50,8 @@ final class SharedBytesTest {
     Billing billing = new Billing(Failing.class).with("bowline.listener.retry.attempts=2");
     billing.run(_ -> {
       assertEquals(List.of("anna", "anna"), billing.handle(message));
-      assertEquals("anna", new String(billing.broker.stored(Billing.DEAD).getFirst().body(), UTF_8));
+      assertEquals(
+          "anna", new String(billing.broker.stored(Billing.DEAD).getFirst().body(), UTF_8));
     });
   }
 

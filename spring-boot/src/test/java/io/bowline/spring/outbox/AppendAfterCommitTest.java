@@ -99,8 +99,7 @@ final class AppendAfterCommitTest {
           () -> {
             note(() -> append(context, "direct-" + answers.size()));
             note(() ->
-                transaction(context)
-                    .execute(_ -> append(context, "joined-" + answers.size())));
+                transaction(context).execute(_ -> append(context, "joined-" + answers.size())));
           });
       String[] ids = {"direct-0", "joined-1", "direct-2", "joined-3", "direct-4", "joined-5"};
       assertEquals(List.of(ids), answers);

@@ -138,8 +138,7 @@ final class OutboxValuesTest {
                     () -> outbox.append(Shop.TOPIC, "anna", Message.to("no value")));
               };
           assertThrows(
-              DataAccessException.class,
-              () -> transaction.executeWithoutResult(_ -> buy.run()));
+              DataAccessException.class, () -> transaction.executeWithoutResult(_ -> buy.run()));
           assertEquals(0, trades.count());
         });
   }

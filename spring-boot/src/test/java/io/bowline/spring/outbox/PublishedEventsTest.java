@@ -355,8 +355,7 @@ final class PublishedEventsTest {
           for (ApplicationContext context : List.of(first, second)) {
             context.getBean(BowlineSender.class).send(new WrongEvents.Staged("sent")).join();
             context.getBean(BowlineTester.class).awaitIdle();
-            inTransaction(
-                context, _ -> context.publishEvent(new WrongEvents.Staged("published")));
+            inTransaction(context, _ -> context.publishEvent(new WrongEvents.Staged("published")));
             context.getBean(BowlineTester.class).awaitIdle();
           }
           assertEquals(

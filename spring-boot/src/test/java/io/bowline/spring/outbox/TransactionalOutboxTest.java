@@ -89,9 +89,7 @@ final class TransactionalOutboxTest {
             RuntimeException failure =
                 assertThrows(
                     RuntimeException.class,
-                    () ->
-                        transaction(context)
-                            .executeWithoutResult(_ -> buy(context, "behind")));
+                    () -> transaction(context).executeWithoutResult(_ -> buy(context, "behind")));
             String said = String.valueOf(failure.getCause());
             assertTrue(said.contains("within 1 s") && said.contains("user-7"), said);
             other.rollback();
@@ -189,8 +187,7 @@ final class TransactionalOutboxTest {
       reading.setReadOnly(true);
       Exception refused =
           assertThrows(
-              IllegalStateException.class,
-              () -> reading.execute(_ -> outbox.append(message("m"))));
+              IllegalStateException.class, () -> reading.execute(_ -> outbox.append(message("m"))));
       assertTrue(refused.toString().contains("read-only"), refused::toString);
     });
   }

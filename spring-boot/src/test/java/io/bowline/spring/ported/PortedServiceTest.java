@@ -154,7 +154,8 @@ final class PortedServiceTest {
   void stringsPassThroughTheSerializers() {
     Billing service = from("kafka", Texts.class).with(SpringJson.serializers());
     service.run(context -> assertEquals(List.of("a"), sent(service, context, "a")));
-    assertEquals("\"a\"", new String(service.broker.stored(Billing.TOPIC).getFirst().body(), UTF_8));
+    assertEquals(
+        "\"a\"", new String(service.broker.stored(Billing.TOPIC).getFirst().body(), UTF_8));
   }
 
   @Test

@@ -256,9 +256,7 @@ public final class JdbcVersionGuard {
               + " Bowline, or accept such messages by passUnnumbered()");
     }
     transactionRunner.processOnce(
-        List.of(message),
-        (_, all) -> all,
-        (_, connection) -> work.handle(message, connection));
+        List.of(message), (_, all) -> all, (_, connection) -> work.handle(message, connection));
   }
 
   /**

@@ -86,8 +86,7 @@ final class InboxColumnsUpgradeIT {
 
       var refusal =
           assertThrows(
-              IllegalStateException.class,
-              () -> consumer.start(inbox.handler((_, _) -> {})));
+              IllegalStateException.class, () -> consumer.start(inbox.handler((_, _) -> {})));
       JdbcSchema.of(database).create();
       consumer.start(inbox.handler((_, _) -> {})).close();
 

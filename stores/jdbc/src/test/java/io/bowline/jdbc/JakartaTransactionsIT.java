@@ -140,8 +140,7 @@ final class JakartaTransactionsIT {
     void aCommitThatTheDatabaseRefusesFailsWithItsReason() throws Exception {
       String table = "deferred_" + UUID.randomUUID().toString().replace('-', '_');
       sql("create table " + table + " (n int unique deferrable initially deferred)");
-      Handler handler =
-          inbox.handler((_, _) -> sql("insert into " + table + " values (1), (1)"));
+      Handler handler = inbox.handler((_, _) -> sql("insert into " + table + " values (1), (1)"));
 
       SQLException refused =
           assertThrows(SQLException.class, () -> handler.handle(fixture.message("m1")));

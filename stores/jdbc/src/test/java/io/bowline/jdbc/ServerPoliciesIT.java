@@ -225,10 +225,7 @@ final class ServerPoliciesIT {
           "the relay is degraded",
           () -> relay.health().reasons().toString().contains("synchronous_commit is off"));
       Health health =
-          bowline
-              .consumer("orders", "billing")
-              .start(inbox.handler((_, _) -> {}))
-              .health();
+          bowline.consumer("orders", "billing").start(inbox.handler((_, _) -> {})).health();
       assertEquals(Health.Status.DEGRADED, health.status());
       assertTrue(health.reason().contains("server_encoding is LATIN1"), health.reason());
     }

@@ -118,9 +118,7 @@ final class MongoBadDaysIT {
     ReliableConsumer consumer =
         bowline
             .consumer("orders", "billing")
-            .start(
-                MongoInbox.in(TestDatabase.client(), name, "billing")
-                    .handler((_, _) -> {}));
+            .start(MongoInbox.in(TestDatabase.client(), name, "billing").handler((_, _) -> {}));
     Gauge unreachable = meters.get("bowline.consumer.store.unreachable").gauge();
     process(1);
     requireOfInboxDocuments(new Document("_id", "never"));

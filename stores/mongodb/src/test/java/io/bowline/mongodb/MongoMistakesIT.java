@@ -137,8 +137,7 @@ final class MongoMistakesIT {
   void aSecondGroupKeepsItsMessagesIfALambdaHidesTheSharedInbox() {
     AtomicInteger calls = new AtomicInteger();
     MongoInbox inbox = MongoInbox.in(TestDatabase.client(), name, "billing");
-    Handler hiding =
-        message -> inbox.handler((_, _) -> calls.incrementAndGet()).handle(message);
+    Handler hiding = message -> inbox.handler((_, _) -> calls.incrementAndGet()).handle(message);
     try (Bowline bowline = Bowline.connect("memory://" + name)) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing", "mailing"));
       bowline.consumer("orders", "billing").start(hiding);

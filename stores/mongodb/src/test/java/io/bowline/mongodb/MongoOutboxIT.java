@@ -370,7 +370,8 @@ final class MongoOutboxIT {
     relay(outbox);
     assertEquals(List.of("other"), awaitSent(1));
     Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
-    assertTrue(outbox.correct(outbox.parked(1).getFirst().token(), message("a", "broken"), "a test"));
+    assertTrue(
+        outbox.correct(outbox.parked(1).getFirst().token(), message("a", "broken"), "a test"));
     assertEquals(List.of("other", "broken", "behind"), awaitSent(3));
   }
 

@@ -99,7 +99,8 @@ final class RedisAddressParserTest {
 
   @Test
   void aSilentSentinelGetsNoMoreTimeThanAServer() {
-    RedisURI uri = RedisAddressParser.parse("redis-sentinel://localhost:1,localhost:2#main").getFirst();
+    RedisURI uri =
+        RedisAddressParser.parse("redis-sentinel://localhost:1,localhost:2#main").getFirst();
     assertEquals(
         List.of(RedisAccess.ANSWER_WITHIN, RedisAccess.ANSWER_WITHIN),
         uri.getSentinels().stream().map(RedisURI::getTimeout).toList());

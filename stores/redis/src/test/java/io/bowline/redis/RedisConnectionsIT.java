@@ -79,10 +79,14 @@ final class RedisConnectionsIT {
                 .isPresent(),
         () -> gaps.save(gaps.claim(new GapStore.GroupLane(name, "billing", 0)), List.of()),
         () ->
-            RedisAttemptStore.in(redis).begin(List.of(new AttemptKey(name, "billing", "m"))).getFirst()
+            RedisAttemptStore.in(redis)
+                    .begin(List.of(new AttemptKey(name, "billing", "m")))
+                    .getFirst()
                 > 0,
         () ->
-            RedisKeySequences.in(redis).next(name, List.of(new SequenceKey("t", "k")), LEASE).getFirst()
+            RedisKeySequences.in(redis)
+                    .next(name, List.of(new SequenceKey("t", "k")), LEASE)
+                    .getFirst()
                 > 0,
         () -> RedisIdBlocks.in(redis, name).reserve(1).first() > 0);
   }

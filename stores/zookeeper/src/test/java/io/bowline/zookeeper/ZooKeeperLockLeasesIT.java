@@ -227,7 +227,10 @@ final class ZooKeeperLockLeasesIT {
         HeldLock held = locks.take("u1", Patience.limit()).orElseThrow();
         assertEquals(
             session,
-            client.checkExists().forPath(place + "/" + nodes(place).getFirst()).getEphemeralOwner());
+            client
+                .checkExists()
+                .forPath(place + "/" + nodes(place).getFirst())
+                .getEphemeralOwner());
         held.close();
       }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
-import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.producer.ProducerBuilder;

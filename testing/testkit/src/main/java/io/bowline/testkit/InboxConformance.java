@@ -232,8 +232,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void theConnectionIsTheHandlersUntilItReturnsAndNoLonger() throws Exception {
     List<Connection> kept = new ArrayList<>();
-    billingGroupInboxHandler((_, connection) -> kept.add(connection))
-        .handle(messageWithId("m1"));
+    billingGroupInboxHandler((_, connection) -> kept.add(connection)).handle(messageWithId("m1"));
     assertThrows(Exception.class, () -> applyEffect(messageWithId("m2"), kept.getFirst()));
     assertEquals(0, countCommittedEffects(messageWithId("m2")));
     assertTrue(kept.getFirst().isClosed());

@@ -127,8 +127,7 @@ abstract class LaneRoomConformance extends FaultConformance {
           .await(
               "a first delivery",
               () ->
-                  !pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, _ -> 3, traffic)
-                      .isEmpty(),
+                  !pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, _ -> 3, traffic).isEmpty(),
               () -> "none");
       assertEquals(
           TrackedTestTraffic.LANES,

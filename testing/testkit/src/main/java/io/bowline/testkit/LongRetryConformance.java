@@ -137,10 +137,7 @@ public abstract class LongRetryConformance extends Conformance {
             "each message to be handled or stored",
             () -> traffic.unhandledCountsByKey(_ -> true).entrySet().stream().allMatch(isStored),
             () ->
-                "unhandled: "
-                    + traffic.unhandledCountsByKey(_ -> true)
-                    + "; "
-                    + stored.summary());
+                "unhandled: " + traffic.unhandledCountsByKey(_ -> true) + "; " + stored.summary());
   }
 
   /** Closes the last member, and checks that it has left nothing at the broker. */

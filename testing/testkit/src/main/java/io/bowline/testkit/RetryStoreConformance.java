@@ -791,8 +791,8 @@ public abstract class RetryStoreConformance {
     AtomicLong tokens = new AtomicLong();
     Runnable runner =
         () ->
-            ids.forEach(_ ->
-                handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
+            ids.forEach(
+                _ -> handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
     runConcurrently(
         () -> ids.forEach(id -> appendToEachKey(0, id)),
         () -> ids.forEach(id -> appendToEachKey(1, id)),

@@ -224,7 +224,12 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
         0,
         others.size(),
         () ->
-            "sends of " + sends.size() + " are not " + expected + "; the first: " + others.getFirst());
+            "sends of "
+                + sends.size()
+                + " are not "
+                + expected
+                + "; the first: "
+                + others.getFirst());
   }
 
   private static SendException failureOf(CompletableFuture<Receipt> failedSend) {

@@ -186,9 +186,7 @@ abstract class SharingConformance extends SettlingConformance {
     RecordingGroupMember second = env().startAcceptingMember(place);
     round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
     second.close();
-    round.sendUntil(
-        REBALANCE_TIMEOUT,
-        () -> first.countArrivals(round.sentTexts().getLast()) > 0);
+    round.sendUntil(REBALANCE_TIMEOUT, () -> first.countArrivals(round.sentTexts().getLast()) > 0);
     assertEquals(
         List.of(),
         RoundRobinKeySender.findSkippedNumbers(first.arrivals()),

@@ -99,8 +99,7 @@ final class HandlerSendsTest {
         () -> producer.send(COPY).thenCompose(_ -> producer.send(TOO_LARGE));
     assertEquals(1, deadLettersOfAsync(ignoring(chain)));
     assertEquals(0, deadLettersOf(_ -> chain.get().exceptionally(_ -> null)));
-    assertEquals(
-        0, deadLettersOf(_ -> assertThrows(CompletionException.class, chain.get()::join)));
+    assertEquals(0, deadLettersOf(_ -> assertThrows(CompletionException.class, chain.get()::join)));
     assertEquals(0, deadLettersOfAsync(_ -> chain.get().handle((_, _) -> 0)));
   }
 
@@ -127,8 +126,7 @@ final class HandlerSendsTest {
     producer.send(Message.to("orders").key("anna")).join();
     AtomicInteger attempts = new AtomicInteger();
     broker.failMatching(_ -> attempts.incrementAndGet() > 0);
-    ReliableConsumer consumer =
-        bowline.consumer(ORDERS, "forward").start(_ -> producer.send(COPY));
+    ReliableConsumer consumer = bowline.consumer(ORDERS, "forward").start(_ -> producer.send(COPY));
     Patience.until("the send is repeated", () -> attempts.get() > 1);
     consumer.close(Duration.ofMillis(100));
     producer.close(Duration.ZERO);

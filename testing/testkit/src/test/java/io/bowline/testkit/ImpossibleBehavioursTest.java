@@ -63,7 +63,8 @@ final class ImpossibleBehavioursTest {
   void anImpossibleBehaviourIsSkippedWithItsReason() {
     List<String> reported = reported(Excused.class, BEHAVIOUR, Status.ABORTED);
     assertEquals(1, reported.size(), reported::toString);
-    assertTrue(reported.getFirst().contains(BEHAVIOUR + ": it has no receipts"), reported.getFirst());
+    assertTrue(
+        reported.getFirst().contains(BEHAVIOUR + ": it has no receipts"), reported.getFirst());
   }
 
   @Test

@@ -70,8 +70,7 @@ final class RenamedGroupIT {
     MongoSchema.create(client, topic);
     inboxOf =
         group ->
-            MongoInbox.in(client, topic, group)
-                .handler((order, _) -> handled.add(order.text()));
+            MongoInbox.in(client, topic, group).handler((order, _) -> handled.add(order.text()));
   }
 
   private void runFormerRelease(String address) {
@@ -340,7 +339,8 @@ final class RenamedGroupIT {
   void inSpringOnlyTheListenersOwnStartLiftsTheHold() {
     runFormerRelease(Servers.kafka().address());
     try (var service = startInSpring("bowline.listener.from=newest")) {
-      assertHeld(service.getBean(ListenerRegistry.class).consumers("invoices").getFirst(), "<id>.from");
+      assertHeld(
+          service.getBean(ListenerRegistry.class).consumers("invoices").getFirst(), "<id>.from");
     }
     try (var _ = startInSpring("bowline.listeners.invoices.from=oldest")) {
       Patience.until("it has handled the order", this::hasInvoicingARow);

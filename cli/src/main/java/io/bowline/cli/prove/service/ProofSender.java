@@ -86,8 +86,8 @@ public final class ProofSender {
               var _ =
                   producer
                       .send(workload.message(number))
-                      .whenComplete((_, failure) ->
-                          ledger.writeOrHalt(classifyOutcome(failure), number));
+                      .whenComplete(
+                          (_, failure) -> ledger.writeOrHalt(classifyOutcome(failure), number));
             }
           });
     }

@@ -308,7 +308,8 @@ final class KafkaCodecTest {
     producer.send(order().withoutBody()).join();
 
     Patience.until("it is dead", () -> !deadLetters().isEmpty());
-    String reason = String.valueOf(deadLetters().getFirst().headers().get(DeadLetterHeaders.REASON));
+    String reason =
+        String.valueOf(deadLetters().getFirst().headers().get(DeadLetterHeaders.REASON));
     assertTrue(reason.contains("it is a tombstone"), reason);
   }
 

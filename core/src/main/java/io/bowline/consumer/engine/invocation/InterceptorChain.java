@@ -49,10 +49,7 @@ public record InterceptorChain(
         throw failure;
       }
       // The work is running, and a retry must not overlap with it.
-      return begun
-          .getFirst()
-          .handle((_, _) -> failure)
-          .thenCompose(CompletableFuture::failedStage);
+      return begun.getFirst().handle((_, _) -> failure).thenCompose(CompletableFuture::failedStage);
     }
   }
 

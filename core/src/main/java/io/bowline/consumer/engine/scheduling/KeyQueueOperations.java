@@ -59,8 +59,8 @@ public record KeyQueueOperations(
   public void runStepAfterSend(
       KeyQueue queue, CompletableFuture<?> copyResult, Consumer<@Nullable Throwable> step) {
     var _ =
-        copyResult.whenComplete((_, failure) ->
-            threads.execute(() -> runStep(queue, () -> step.accept(failure))));
+        copyResult.whenComplete(
+            (_, failure) -> threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }
 
   /**

@@ -118,7 +118,9 @@ public final class KeyScheduler {
       for (InFlightMessage inFlight : queue.messages) {
         left -= inFlight.sizeBytes;
         if (!first.isEmpty()
-            && (first.size() >= maxMessages || left < 0 || inFlight.lane != first.getFirst().lane)) {
+            && (first.size() >= maxMessages
+                || left < 0
+                || inFlight.lane != first.getFirst().lane)) {
           break;
         }
         first.add(inFlight);

@@ -113,8 +113,7 @@ public final class OutboxLaneQueue {
         continue;
       }
       OutboxKeySendState keyState =
-          rowsByKey.computeIfAbsent(
-              key, _ -> new OutboxKeySendState(key, destinations.apply(row)));
+          rowsByKey.computeIfAbsent(key, _ -> new OutboxKeySendState(key, destinations.apply(row)));
       if (keyState.awaitingParking) {
         continue; // the key is about to be parked
       }
@@ -540,8 +539,7 @@ public final class OutboxLaneQueue {
     }
     rowsByKey.remove(keyState.key);
     readyKeysByDestination.computeIfPresent(
-        keyState.destination,
-        (_, keys) -> keys.remove(keyState) && keys.isEmpty() ? null : keys);
+        keyState.destination, (_, keys) -> keys.remove(keyState) && keys.isEmpty() ? null : keys);
     keysInBackoff.remove(keyState);
   }
 

@@ -115,8 +115,7 @@ class DedupeClaimTrackerTest {
   }
 
   private InFlightMessage respelled(String nativeId) {
-    return new InFlightMessage(
-        inFlight.delivery, lane, RespelledMessages.order(nativeId), _ -> {});
+    return new InFlightMessage(inFlight.delivery, lane, RespelledMessages.order(nativeId), _ -> {});
   }
 
   @Test

@@ -414,7 +414,8 @@ class StoredRetryRunnerTest {
     List<InFlightMessage> rest = round();
     assertEquals(List.of("a2", "a1"), texts(rest));
     assertEquals(
-        List.of(false, true), rest.stream().map(lease(rest.getFirst())::isSkippedByOperator).toList());
+        List.of(false, true),
+        rest.stream().map(lease(rest.getFirst())::isSkippedByOperator).toList());
   }
 
   @Test

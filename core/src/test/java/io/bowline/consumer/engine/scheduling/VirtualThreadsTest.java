@@ -28,8 +28,7 @@ class VirtualThreadsTest {
   @SuppressWarnings("try") // a consumer runs while the block does
   private Thread handlersThread() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>();
-    try (ReliableConsumer _ =
-        fixture.builder.start(_ -> thread.set(Thread.currentThread()))) {
+    try (ReliableConsumer _ = fixture.builder.start(_ -> thread.set(Thread.currentThread()))) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       awaitAccepted(member, "a");

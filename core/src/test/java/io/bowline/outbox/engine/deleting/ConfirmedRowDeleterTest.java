@@ -49,8 +49,7 @@ final class ConfirmedRowDeleterTest {
     for (int i = 0; i < rows; i++) {
       LaneLease lease = new LaneLease(i % 3, "relay", 1);
       deletes.add(
-          new ConfirmedRowDeleter.LaneDeletion(
-              lease, Map.of(++lastRow, "m"), (_, _) -> {}));
+          new ConfirmedRowDeleter.LaneDeletion(lease, Map.of(++lastRow, "m"), (_, _) -> {}));
     }
   }
 

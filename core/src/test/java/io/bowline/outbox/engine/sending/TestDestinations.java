@@ -28,13 +28,7 @@ public final class TestDestinations {
   /** Of topics with one lane. */
   public static RelayDestinationRegistry all() {
     return new RelayDestinationRegistry(
-        _ -> 1,
-        RETRY,
-        new SplittableRandom(1),
-        Runnable::run,
-        _ -> List.of(),
-        () -> {},
-        () -> 0);
+        _ -> 1, RETRY, new SplittableRandom(1), Runnable::run, _ -> List.of(), () -> {}, () -> 0);
   }
 
   public static RowOrderingKey key(String name) {

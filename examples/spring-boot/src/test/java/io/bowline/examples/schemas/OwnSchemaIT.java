@@ -143,9 +143,7 @@ final class OwnSchemaIT {
   private static void append(ConfigurableApplicationContext service, String order) {
     TransactionalOutbox outbox = service.getBean(TransactionalOutbox.class);
     Message message = Message.to("orders").key("anna").id(order).text(order);
-    service
-        .getBean(TransactionTemplate.class)
-        .executeWithoutResult(_ -> outbox.append(message));
+    service.getBean(TransactionTemplate.class).executeWithoutResult(_ -> outbox.append(message));
   }
 
   private void awaitBill(String schema, String order) {

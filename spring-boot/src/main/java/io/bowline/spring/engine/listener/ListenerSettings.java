@@ -64,7 +64,9 @@ public final class ListenerSettings {
       BowlineListener listener = method.annotation();
       ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
-          topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().getFirst();
+          topics.queues().isEmpty()
+              ? "${spring.kafka.consumer.group-id:}"
+              : topics.queues().getFirst();
       String group =
           texts.resolveAnnotationValue(
               method, listener.group().isEmpty() ? usual : listener.group());

@@ -41,10 +41,7 @@ final class DatabaseRoutingInboxTest {
                 new ShutdownTimeBudget(new StandardEnvironment()));
         DatabaseRoutingInbox inbox =
             new DatabaseRoutingInbox(
-                none,
-                new InboxRouting(_ -> "west", _ -> {}, () -> {}),
-                settings,
-                nanos::get)) {
+                none, new InboxRouting(_ -> "west", _ -> {}, () -> {}), settings, nanos::get)) {
       assertThrows(Postponed.class, () -> inbox.handle(message));
       nanos.addAndGet(DatabaseRoutingInbox.UNKNOWN_DATABASE_WAIT.toNanos() - 1);
       assertThrows(Postponed.class, () -> inbox.handle(message));

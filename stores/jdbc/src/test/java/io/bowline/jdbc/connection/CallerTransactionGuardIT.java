@@ -78,8 +78,7 @@ final class CallerTransactionGuardIT {
                   }
                 });
     return (DataSource)
-        Proxy.newProxyInstance(
-            loader, new Class<?>[] {DataSource.class}, (_, _, _) -> shared);
+        Proxy.newProxyInstance(loader, new Class<?>[] {DataSource.class}, (_, _, _) -> shared);
   }
 
   @Test

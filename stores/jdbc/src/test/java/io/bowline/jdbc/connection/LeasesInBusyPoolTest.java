@@ -20,7 +20,6 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;

@@ -83,8 +83,8 @@ final class SessionSettingsIT {
               TestDatabases.pool(Servers.postgres().address() + "&" + mode + level, 1);
           JdbcInbox inbox = JdbcInbox.in(pool, name + level).purgeByHand().open()) {
         var handler =
-            inbox.handler((_, connection) ->
-                seen.add(TestDatabases.queryBoolean(connection, question)));
+            inbox.handler(
+                (_, connection) -> seen.add(TestDatabases.queryBoolean(connection, question)));
         for (int copy = 0; copy < 8; copy++) { // the driver prepares a statement at its fifth use
           handler.handle(fixture.message("m1"));
         }

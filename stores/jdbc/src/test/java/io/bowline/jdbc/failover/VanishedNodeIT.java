@@ -99,10 +99,7 @@ final class VanishedNodeIT {
     Queue<Cut> cuts = new ConcurrentLinkedQueue<>();
     for (String store : stores()) {
       AtomicInteger statements = new AtomicInteger();
-      use(
-          store,
-          kind.pooled(),
-          _ -> cuts.add(new Cut(store, statements.incrementAndGet())));
+      use(store, kind.pooled(), _ -> cuts.add(new Cut(store, statements.incrementAndGet())));
     }
     int planned = cuts.size();
     AtomicInteger ended = new AtomicInteger();

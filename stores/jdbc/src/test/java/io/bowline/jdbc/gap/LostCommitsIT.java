@@ -300,7 +300,8 @@ final class LostCommitsIT {
         "it is reported",
         () -> consumer.gaps().stream().anyMatch(gap -> gap.state() == Gap.State.GAP));
 
-    assertEquals(Dismissal.DISMISSED, consumer.dismiss(consumer.gaps().getFirst(), "a test").join());
+    assertEquals(
+        Dismissal.DISMISSED, consumer.dismiss(consumer.gaps().getFirst(), "a test").join());
     process(2);
     awaitAcknowledged();
 

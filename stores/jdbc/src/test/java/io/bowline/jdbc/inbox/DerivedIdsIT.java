@@ -130,9 +130,7 @@ final class DerivedIdsIT {
     List<Received> batch =
         IntStream.of(0, 1, 0, 2, 1).mapToObj(at -> fixture.message(ids.get(at))).toList();
     for (int round = 0; round < 2; round++) {
-      inbox
-          .batchHandler((fresh, _) -> fresh.forEach(one -> applied.add(one.id())))
-          .handle(batch);
+      inbox.batchHandler((fresh, _) -> fresh.forEach(one -> applied.add(one.id()))).handle(batch);
     }
     assertEquals(ids, applied);
   }

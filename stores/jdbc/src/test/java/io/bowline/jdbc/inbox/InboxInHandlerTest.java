@@ -67,8 +67,7 @@ class InboxInHandlerTest {
   @Test
   void aSecondGroupKeepsItsMessagesIfALambdaHidesTheSharedInbox() {
     JdbcInbox inbox = inbox();
-    Handler hiding =
-        message -> inbox.handler((same, _) -> seen.add(same.id())).handle(message);
+    Handler hiding = message -> inbox.handler((same, _) -> seen.add(same.id())).handle(message);
     ReliableConsumer first = bowline.consumer("orders", "billing").start(hiding);
     sendAndAwait(1);
     ReliableConsumer second = bowline.consumer("orders", "mailing").start(hiding);

@@ -119,8 +119,7 @@ final class InboxLedgerIT {
     var consumer =
         consumer()
             .filter(message -> !message.id().startsWith("skip"))
-            .start(
-                inbox.handler((message, _) -> stamp.set(message.stamp().orElseThrow())));
+            .start(inbox.handler((message, _) -> stamp.set(message.stamp().orElseThrow())));
     Patience.until(
         "all are finished", () -> bowline.admin().backlog("orders", "billing").messages() == 0);
     consumer.close();

@@ -46,8 +46,7 @@ final class InboxLibrariesTest {
   void jooqWorksWithoutATransactionOfItsOwn() throws Exception {
     assertRefused(
         "without transaction()",
-        (_, connection) ->
-            DSL.using(connection).transaction(inner -> inner.dsl().execute(INSERT)));
+        (_, connection) -> DSL.using(connection).transaction(inner -> inner.dsl().execute(INSERT)));
 
     assertTakesEffectOnce((_, connection) -> DSL.using(connection).execute(INSERT));
   }

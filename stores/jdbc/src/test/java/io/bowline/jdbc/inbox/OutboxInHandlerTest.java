@@ -167,7 +167,6 @@ final class OutboxInHandlerTest {
 
   @Test
   void aHandlerWithoutAnInboxIsNotReported() throws Exception {
-    assertEquals(
-        0, countWarnings(_ -> outbox.inTransaction(own -> outbox.append(own, INVOICE))));
+    assertEquals(0, countWarnings(_ -> outbox.inTransaction(own -> outbox.append(own, INVOICE))));
   }
 }

@@ -123,7 +123,8 @@ final class SerializationFailuresIT {
     List<Received> batch = List.of(beans.message("a"), beans.message("b"));
     try (JdbcInbox inbox = openInbox()) {
       BatchHandler handler =
-          inbox.batchHandler((all, connection) -> payAfterOtherTransaction(all.getFirst(), connection));
+          inbox.batchHandler(
+              (all, connection) -> payAfterOtherTransaction(all.getFirst(), connection));
 
       Postponed postponed = assertThrows(Postponed.class, () -> handler.handle(batch));
 

@@ -35,7 +35,9 @@ final class KeptMessageBatchIT {
     send(database, "a1", "a2", "a3", "b1");
     KeptMessages kept = new JdbcKeptMessages(database, "shop", "orders");
     List<Long> rows =
-        Stream.of("a1", "a2", "a3", "b1").map(id -> kept.find(List.of(id)).getFirst().rowId()).toList();
+        Stream.of("a1", "a2", "a3", "b1")
+            .map(id -> kept.find(List.of(id)).getFirst().rowId())
+            .toList();
     List<Long> asked = List.of(rows.get(3), DELETED_ROW, rows.getFirst(), rows.get(2));
 
     assertEquals(List.of("b1"), idsOf(kept.readFirst(asked, 1)));

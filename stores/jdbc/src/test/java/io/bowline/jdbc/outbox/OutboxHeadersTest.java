@@ -49,7 +49,8 @@ final class OutboxHeadersTest {
   @Test
   void aBinaryHeaderIsKeptAsBytesAndAsText() {
     Message read = stored(Message.to("orders").body("beans", new WithSchemaId()));
-    assertArrayEquals(ID, (byte[]) read.raw().orElseThrow().headers().getFirst().value().orElseThrow());
+    assertArrayEquals(
+        ID, (byte[]) read.raw().orElseThrow().headers().getFirst().value().orElseThrow());
     Received asText =
         Received.of(new Origin("orders", 0, "0", "m"), "k", read.headers(), read.body());
     assertEquals("beans 00000000000000c8", asText.body(new WithSchemaId()));

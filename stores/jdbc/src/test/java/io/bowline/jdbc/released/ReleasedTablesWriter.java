@@ -592,10 +592,7 @@ public final class ReleasedTablesWriter {
     try (JdbcInbox inbox = JdbcInbox.in(database, RESPELLING_GROUP).purgeByHand().open()) {
       inbox.handler((_, _) -> {}).handle(order);
     }
-    JdbcVersionGuard.in(database, RESPELLING_GROUP)
-        .open()
-        .handler((_, _) -> {})
-        .handle(order);
+    JdbcVersionGuard.in(database, RESPELLING_GROUP).open().handler((_, _) -> {}).handle(order);
     JdbcDedupeStore dedupe = JdbcDedupeStore.in(database).lease(ReleasedTables.FOREVER);
     for (DedupeKey key : dedupeKeys(order)) {
       assertTrue(dedupe.done(((Answer.Mine) dedupe.claim(key)).claim()));

@@ -124,7 +124,8 @@ public final class LocalMongo implements BrokerServer {
   }
 
   private boolean tryInitiateReplicaSet() {
-    MongoAdminCommands.initiateReplicaSet(nodeAddresses.getFirst(), REPLICA_SET_NAME, nodeAddresses);
+    MongoAdminCommands.initiateReplicaSet(
+        nodeAddresses.getFirst(), REPLICA_SET_NAME, nodeAddresses);
     return nodeAddresses.stream().allMatch(MongoAdminCommands::isPrimaryOrSecondary);
   }
 

@@ -104,8 +104,7 @@ final class SimulatedProducer {
     var _ =
         sender
             .send(message)
-            .whenComplete(
-                (_, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
+            .whenComplete((_, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
   }
 
   /** Sends a batch, which may be larger than the window. */

@@ -63,8 +63,7 @@ final class SlowBrokerScenario implements Transport {
     RandomKeyGenerator keys = new RandomKeyGenerator(time);
     boolean ownKeys = time.chance(0.5);
     ReliableProducer producer =
-        new ProducerBuilder(
-                new Connected(this, CONFIG, _ -> {}).machine(machine), machine.name)
+        new ProducerBuilder(new Connected(this, CONFIG, _ -> {}).machine(machine), machine.name)
             .order(pipelined ? Order.PIPELINED : Order.STRICT)
             .open();
     for (int i = 0; i < count; i++) {

@@ -168,7 +168,8 @@ class DeadLetterActionsTest {
 
     assertEquals(1, fixture.replay().ids(Set.of("0")).discard(LONG).discarded());
     DeadLetterSummary rest = fixture.replay().summary(LONG);
-    assertEquals(List.of(1_099L, 1_099L), List.of(rest.letters(), rest.causes().getFirst().letters()));
+    assertEquals(
+        List.of(1_099L, 1_099L), List.of(rest.letters(), rest.causes().getFirst().letters()));
     assertEquals(0, fixture.replay().ids(Set.of("0")).limit(1).summary(LONG).letters());
     List<String> tested = new ArrayList<>();
     assertTrue(fixture.replay().where(letter -> tested.add(letter.id())).summary(LONG).complete());

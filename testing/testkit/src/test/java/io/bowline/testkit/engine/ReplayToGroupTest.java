@@ -75,7 +75,8 @@ class ReplayToGroupTest {
     addMailer();
     List<String> warnings = fixture.replay().all().toAllGroups().run(LONG).warnings();
     assertTrue(
-        warnings.getFirst().contains("to orders also reaches the groups [mailer]"), warnings::toString);
+        warnings.getFirst().contains("to orders also reaches the groups [mailer]"),
+        warnings::toString);
     assertEquals(List.of("a"), ids("orders", "mailer"));
   }
 
@@ -163,7 +164,8 @@ class ReplayToGroupTest {
 
     fixture.replay().all().toTopic("orders").toAllGroups().run(LONG);
 
-    assertFalse(handled("orders", "mailer").getFirst().headers().containsKey(DeadLetterHeaders.TOPIC));
+    assertFalse(
+        handled("orders", "mailer").getFirst().headers().containsKey(DeadLetterHeaders.TOPIC));
   }
 
   @Test

@@ -129,7 +129,8 @@ class SendLedgerTest {
     ended(Outcome.CONFIRMED, "a", "b");
     arrived("b", 2);
     arrived("a", 1);
-    assertTrue(ledger.findings().getFirst().startsWith("out of order"), ledger.findings()::toString);
+    assertTrue(
+        ledger.findings().getFirst().startsWith("out of order"), ledger.findings()::toString);
   }
 
   @Test

@@ -533,8 +533,8 @@ final class CombinationScenario {
     var _ =
         producer
             .send(job.key == null ? message : message.key(job.key))
-            .whenComplete((_, failure) ->
-                ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
+            .whenComplete(
+                (_, failure) -> ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
   }
 
   private void drain() {

@@ -155,8 +155,7 @@ final class FaultyRetryStore {
           Proxy.newProxyInstance(
               type.getClassLoader(),
               new Class<?>[] {type},
-              (_, method, values) ->
-                  call(method.getName(), () -> method.invoke(target, values))));
+              (_, method, values) -> call(method.getName(), () -> method.invoke(target, values))));
     }
 
     private Object call(String name, Callable<Object> effect) throws Exception {

@@ -208,8 +208,7 @@ final class RelayScenario {
   private static Transport identified(Transport client) {
     Cluster cluster = new Cluster("", Set.of("one"), Set.of("one"));
     BrokerAdmin admin =
-        Proxies.replacing(
-            BrokerAdmin.class, null, "cluster", (_, _) -> Optional.of(cluster));
+        Proxies.replacing(BrokerAdmin.class, null, "cluster", (_, _) -> Optional.of(cluster));
     return Proxies.replacing(Transport.class, client, "admin", (_, _) -> admin);
   }
 

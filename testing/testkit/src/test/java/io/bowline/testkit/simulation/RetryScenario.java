@@ -313,8 +313,7 @@ final class RetryScenario {
 
     Instance(boolean drains, Retry retry) {
       this.drains = drains;
-      Connected connected =
-          new Connected(broker.client(machine), CONFIG, _ -> {}).machine(machine);
+      Connected connected = new Connected(broker.client(machine), CONFIG, _ -> {}).machine(machine);
       ConsumerBuilder builder =
           new ConsumerBuilder(connected, SimulatedBroker.TOPIC, GROUP)
               .concurrency(between(1, 4))

@@ -174,8 +174,7 @@ public final class InMemoryBroker {
    * Removes all members of a group, as if their leases had expired. They join again when they poll.
    */
   public void expireMembers(String topic, String group) {
-    changeAndSignal(
-        () -> requireTopic(topic).getOrCreateGroup(group).removeMembers(_ -> true));
+    changeAndSignal(() -> requireTopic(topic).getOrCreateGroup(group).removeMembers(_ -> true));
   }
 
   /** The stored messages of a topic, by lane, oldest first. */

@@ -417,8 +417,8 @@ public final class KafkaAdmin
           .forEach((group, offsets) ->
               offsets
                   .keySet()
-                  .forEach(at ->
-                      readers.computeIfAbsent(at.topic(), _ -> new TreeSet<>()).add(group)));
+                  .forEach(
+                      at -> readers.computeIfAbsent(at.topic(), _ -> new TreeSet<>()).add(group)));
     }
     Map<String, List<String>> groups = new HashMap<>();
     topics.forEach(topic -> groups.put(topic, List.copyOf(readers.getOrDefault(topic, Set.of()))));

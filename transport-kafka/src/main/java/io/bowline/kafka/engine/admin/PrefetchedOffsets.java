@@ -146,9 +146,7 @@ final class PrefetchedOffsets {
         onlinePartitionsOf(topics),
         requestTimeout,
         some ->
-            admin
-                    .get()
-                    .listOffsets(some.stream().collect(Collectors.toMap(one -> one, _ -> since)))
+            admin.get().listOffsets(some.stream().collect(Collectors.toMap(one -> one, _ -> since)))
                 ::partitionResult);
   }
 

@@ -107,8 +107,7 @@ public final class NewLaneFences {
     if (fence == null) {
       return true;
     }
-    FenceWait waiting =
-        fencesByLane.computeIfAbsent(record.partition(), _ -> new FenceWait(fence));
+    FenceWait waiting = fencesByLane.computeIfAbsent(record.partition(), _ -> new FenceWait(fence));
     if (!waiting.parentFinished
         && finishedOffsetsByParent.getOrDefault(fence.parent(), 0L)
             < waiting.requiredParentOffset) {

@@ -232,9 +232,7 @@ final class KafkaSecurityIT {
 
   private static List<Boolean> succeeded(Stream<CompletableFuture<?>> lookups) {
     List<CompletableFuture<?>> started = lookups.toList();
-    return started.stream()
-        .map(one -> one.handle((_, failure) -> failure == null).join())
-        .toList();
+    return started.stream().map(one -> one.handle((_, failure) -> failure == null).join()).toList();
   }
 
   @Test
@@ -547,8 +545,7 @@ final class KafkaSecurityIT {
       try (Transport writer = with("shop", AclOperation.WRITE);
           ReliableProducer producer =
               new ProducerBuilder(
-                      new Connected(
-                          writer, kafka.at(LocalKafkaListener.TLS, Map.of()), _ -> {}),
+                      new Connected(writer, kafka.at(LocalKafkaListener.TLS, Map.of()), _ -> {}),
                       "shop")
                   .open()) {
         producer.send(Message.to(own).key("user-7").text("needs no right to the group")).join();

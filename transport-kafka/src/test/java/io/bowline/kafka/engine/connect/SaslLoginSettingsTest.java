@@ -19,6 +19,7 @@ final class SaslLoginSettingsTest {
             .get("sasl.jaas.config");
     JaasContext parsed =
         JaasContext.loadClientContext(Map.of("sasl.jaas.config", new Password(jaas)));
-    assertEquals("one\r\ntwo", parsed.configurationEntries().getFirst().getOptions().get("password"));
+    assertEquals(
+        "one\r\ntwo", parsed.configurationEntries().getFirst().getOptions().get("password"));
   }
 }

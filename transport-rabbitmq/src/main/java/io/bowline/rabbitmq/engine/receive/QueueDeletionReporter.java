@@ -65,9 +65,7 @@ final class QueueDeletionReporter {
    */
   void clearEarlierDeletion() {
     try {
-      earlierDeletion
-          .filter(_ -> earlierDeletionReported)
-          .ifPresent(QueueDeletionRecord::clear);
+      earlierDeletion.filter(_ -> earlierDeletionReported).ifPresent(QueueDeletionRecord::clear);
     } catch (TransportException failure) {
       log.debug("The deletion of {} will be reported again", target.queue(0), failure);
     }

@@ -228,8 +228,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
         return named.equals(read);
       }
       return !ownerHasCopy(letter, owner)
-          && lacking.computeIfAbsent(
-              owner, _ -> ensureQueuesIfLettersMissed(owner, read != null));
+          && lacking.computeIfAbsent(owner, _ -> ensureQueuesIfLettersMissed(owner, read != null));
     };
   }
 

@@ -78,7 +78,8 @@ record RoutingKeyInterpreter(Envelope envelope, Map<String, Object> headers) {
     for (Map<?, ?> death :
         DeadLetterRoute.toAmqpTables(headers.get(DeadLetterRoute.DEATHS_HEADER))) {
       if (death.get("routing-keys") instanceof List<?> all && !all.isEmpty()) {
-        keys.add(RabbitMessageConverter.toText(all.getFirst())); // the others are from the header CC
+        keys.add(
+            RabbitMessageConverter.toText(all.getFirst())); // the others are from the header CC
       }
     }
     keys.remove(envelope.getRoutingKey());

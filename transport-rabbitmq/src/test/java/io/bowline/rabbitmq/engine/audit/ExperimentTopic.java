@@ -230,8 +230,7 @@ final class ExperimentTopic implements AutoCloseable {
   private boolean send(Transport transport) {
     String id = UUID.randomUUID().toString();
     Outgoing message = new Outgoing(id, name, 0, "k", Map.of(), new byte[MESSAGE_BYTES]);
-    boolean confirmed =
-        transport.send(message).handle((_, failure) -> failure == null).join();
+    boolean confirmed = transport.send(message).handle((_, failure) -> failure == null).join();
     if (confirmed) {
       missing.add(id);
     }

@@ -393,7 +393,8 @@ final class RabbitAuditIT {
     }
     String nowhere = withoutManagement() + "?management=http://127.0.0.1:1";
     try (Bowline lost = Patience.connect(nowhere)) {
-      assertEquals(Status.UNVERIFIABLE, status(lost.audit(topic).topics().getFirst(), "queue-type"));
+      assertEquals(
+          Status.UNVERIFIABLE, status(lost.audit(topic).topics().getFirst(), "queue-type"));
     }
   }
 
@@ -494,7 +495,8 @@ final class RabbitAuditIT {
 
     try (Bowline naming =
         Patience.connect(server.address() + "&queue." + use.topic() + "/mail=" + other)) {
-      assertTrue(criticalChecks(naming.audit(List.of(use)).topics().getFirst()).contains("queue-type"));
+      assertTrue(
+          criticalChecks(naming.audit(List.of(use)).topics().getFirst()).contains("queue-type"));
     }
   }
 

@@ -34,8 +34,7 @@ final class RabbitQueueChecksTest {
 
   private static Finding finding(
       String name, String version, Reach deadLetters, RabbitQueueInfo... queues) {
-    return new RabbitQueueChecks(
-            "t", Fact.of(List.of(queues)), Fact.of(version), _ -> deadLetters)
+    return new RabbitQueueChecks("t", Fact.of(List.of(queues)), Fact.of(version), _ -> deadLetters)
         .checkAll().stream()
             .filter(one -> one.check().name().equals(name))
             .findFirst()
@@ -218,8 +217,7 @@ final class RabbitQueueChecksTest {
   void aDeadLetterQueueMayExpireMessagesAfterAWeek(int days, int warnings) {
     RabbitQueueInfo letters = queueWith("message-ttl=" + Duration.ofDays(days).toMillis());
     RabbitQueueChecks checks =
-        new RabbitQueueChecks(
-            "t", Fact.of(List.of(letters)), Fact.of("4.3.6"), _ -> Reach.NONE);
+        new RabbitQueueChecks("t", Fact.of(List.of(letters)), Fact.of("4.3.6"), _ -> Reach.NONE);
     assertEquals(warnings, checks.checkAsDeadLetterQueues(Set.of()).size());
   }
 
@@ -227,10 +225,7 @@ final class RabbitQueueChecksTest {
   void aFindingAboutASideQueueIsRecognisedAsSuch() {
     RabbitQueueChecks checks =
         new RabbitQueueChecks(
-            "t",
-            Fact.of(List.of(queueWith("max-length=5"))),
-            Fact.of("4.3.6"),
-            _ -> Reach.NONE);
+            "t", Fact.of(List.of(queueWith("max-length=5"))), Fact.of("4.3.6"), _ -> Reach.NONE);
     List<Finding> findings =
         List.of(
             checks.checkAll().getFirst(),

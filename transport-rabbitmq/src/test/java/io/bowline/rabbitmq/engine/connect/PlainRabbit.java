@@ -133,9 +133,7 @@ public final class PlainRabbit implements PlainClient {
   private Delivery next(String queue) {
     List<Delivery> got = new CopyOnWriteArrayList<>();
     try {
-      String tag =
-          channel.basicConsume(
-              queue, true, (_, message) -> got.add(message), _ -> {});
+      String tag = channel.basicConsume(queue, true, (_, message) -> got.add(message), _ -> {});
       Patience.until("a message", () -> !got.isEmpty());
       channel.basicCancel(tag);
     } catch (IOException e) {

@@ -61,8 +61,7 @@ public final class RocketCredentialsCache {
     if (supplier == null || !Objects.equals(refused, cachedCredentials)) {
       return CompletableFuture.completedFuture(supplier != null);
     }
-    return startRenewal(supplier)
-        .handle((_, _) -> !Objects.equals(refused, cachedCredentials));
+    return startRenewal(supplier).handle((_, _) -> !Objects.equals(refused, cachedCredentials));
   }
 
   /** Waits for new credentials from the supplier, unless it has just been asked. */

@@ -118,8 +118,7 @@ public final class RocketSender {
     try {
       sendExecutor.execute(() -> sendRequest(ticket));
     } catch (RejectedExecutionException _) {
-      endSend(
-          ticket, false, (callback, _) -> callback.failed(closedFailure(ticket.send.message)));
+      endSend(ticket, false, (callback, _) -> callback.failed(closedFailure(ticket.send.message)));
     }
   }
 

@@ -79,7 +79,8 @@ public final class JdbcOutboxWriter implements OutboxWriter {
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             recordWrites(
-                outbox, new OutboxWrites(connection, messages.getFirst().id(ids.getFirst()), Map.of()));
+                outbox,
+                new OutboxWrites(connection, messages.getFirst().id(ids.getFirst()), Map.of()));
           }
           return ids;
         });

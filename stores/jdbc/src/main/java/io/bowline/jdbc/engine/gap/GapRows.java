@@ -283,7 +283,8 @@ public final class GapRows {
     String server = null;
     VerifyingGapStore.Check checkOfPart = check;
     for (List<Change> some : SqlInClause.partition(changes, MAX_LANES_PER_SAVE)) {
-      String what = "Saving " + some.getFirst().claim().lane() + (some.size() > 1 ? " and others" : "");
+      String what =
+          "Saving " + some.getFirst().claim().lane() + (some.size() > 1 ? " and others" : "");
       VerifyingGapStore.Check now = checkOfPart;
       VerifyingGapStore.Result part =
           transactions.run(what, transaction -> savePart(transaction, some, now));

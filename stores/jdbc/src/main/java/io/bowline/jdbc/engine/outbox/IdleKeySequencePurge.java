@@ -144,9 +144,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
         deleteIfStillIdle(
             transaction, page.stream().filter(this::isIdle).map(KeySequenceRow::rowKey).toList());
     return new PageResult(
-        page.size() == ExpiredRowSweeper.DEFAULT_PAGE_SIZE
-            ? page.getLast().rowKey
-            : START_OF_TABLE,
+        page.size() == ExpiredRowSweeper.DEFAULT_PAGE_SIZE ? page.getLast().rowKey : START_OF_TABLE,
         deleted);
   }
 

@@ -193,7 +193,8 @@ public final class OutboxSearch {
     String order = scheduled ? "o.message_key" : "o.id";
     return after == null
         ? select(SMALL_MESSAGE, "1 = 1", order, List.of(maxRows))
-        : select(SMALL_MESSAGE, order + " > ?", order, List.of(after.primaryKey().getFirst(), maxRows));
+        : select(
+            SMALL_MESSAGE, order + " > ?", order, List.of(after.primaryKey().getFirst(), maxRows));
   }
 
   private List<SearchedRow> select(

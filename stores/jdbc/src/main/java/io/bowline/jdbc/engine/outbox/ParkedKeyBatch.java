@@ -63,8 +63,7 @@ public final class ParkedKeyBatch {
     if (!dryRun) {
       // While a lane is locked, relays move no row of its keys aside.
       var _ =
-          SqlInClause.queryInParts(
-              transaction, LOCK_LANES, _ -> 1, List.copyOf(lanes), outboxName);
+          SqlInClause.queryInParts(transaction, LOCK_LANES, _ -> 1, List.copyOf(lanes), outboxName);
     }
     Map<String, List<Row>> rowsByToken = new HashMap<>();
     readLanes(tokens)

@@ -249,8 +249,7 @@ public final class ParkedMessageRows {
       some =
           lacking == 0
               ? List.of()
-              : readRows(
-                  AND_LATER_WITH_HIGHER_NUMBER, lacking, some.getLast().id, highest);
+              : readRows(AND_LATER_WITH_HIGHER_NUMBER, lacking, some.getLast().id, highest);
       if (!some.isEmpty()) {
         transaction.executeBatch(SET_KEY_NUMBER, some, row -> List.of(0L, row.id));
       }

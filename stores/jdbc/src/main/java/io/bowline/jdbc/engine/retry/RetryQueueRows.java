@@ -102,10 +102,7 @@ public final class RetryQueueRows {
         SELECT_DUE.formatted("due_at", "(select " + transaction.dialect().nowMillisSql() + ")");
     return transaction
         .queryFirst(
-            transaction.dialect().withLimit(query, "1"),
-            _ -> 1,
-            group.groupKey,
-            earliestDueMillis)
+            transaction.dialect().withLimit(query, "1"), _ -> 1, group.groupKey, earliestDueMillis)
         .isPresent();
   }
 

@@ -78,8 +78,7 @@ public final class SentLogRows {
     for (Map.Entry<byte[], List<ExpiredRow>> chain :
         PurgeableRows.groupByFirstKeyColumn(marks).entrySet()) {
       byte[] key = chain.getKey();
-      long last =
-          (Long) chain.getValue().getLast().primaryKeyValues().get(1);
+      long last = (Long) chain.getValue().getLast().primaryKeyValues().get(1);
       // Nothing is recorded for this chain until the transaction ends.
       transaction.execute(LOCK_CHAIN, key);
       List<Long> next =

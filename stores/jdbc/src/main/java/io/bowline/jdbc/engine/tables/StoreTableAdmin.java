@@ -51,16 +51,12 @@ public final class StoreTableAdmin {
   private static final List<TableLayout> GROUP_TABLES =
       List.of(
           new TableLayout("bowline_inbox", GROUP_OWNER_COLUMNS, _ -> "done_at"),
+          new TableLayout(VersionGuardKeyRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "touched_at"),
           new TableLayout(
-              VersionGuardKeyRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "touched_at"),
-          new TableLayout(
-              DedupeRows.TABLE_NAME,
-              GROUP_OWNER_COLUMNS,
-              _ -> DedupeRows.ROW_TIME_MILLIS_SQL),
+              DedupeRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> DedupeRows.ROW_TIME_MILLIS_SQL),
           new TableLayout(
               "bowline_attempt", GROUP_OWNER_COLUMNS, dialect -> dialect.toMillisSql("touched_at")),
-          new TableLayout(
-              RecordedLetterRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "changed_at"));
+          new TableLayout(RecordedLetterRows.TABLE_NAME, GROUP_OWNER_COLUMNS, _ -> "changed_at"));
 
   /** The tables in which an outbox with {@code keepSent} records its sent messages. */
   private static final List<TableLayout> SENT_TABLES =
@@ -73,8 +69,7 @@ public final class StoreTableAdmin {
       List.of(
           new TableLayout("bowline_outbox", OUTBOX_OWNER_COLUMNS, _ -> "appended_at"),
           new TableLayout("bowline_outbox_parked", OUTBOX_OWNER_COLUMNS, _ -> "parked_at"),
-          new TableLayout(
-              "bowline_outbox_scheduled", OUTBOX_OWNER_COLUMNS, _ -> "scheduled_at"),
+          new TableLayout("bowline_outbox_scheduled", OUTBOX_OWNER_COLUMNS, _ -> "scheduled_at"),
           new TableLayout(
               "bowline_key_sequence",
               "source as row_owner, topic as row_topic",

@@ -34,8 +34,7 @@ record JsonValues(List<Value> values) {
     byte[] changeIn(byte[] body) {
       AtomicInteger next = new AtomicInteger();
       Object json = parse(body);
-      replaceValues(
-          json, "", (_, value) -> next.getAndIncrement() == index ? other(value) : value);
+      replaceValues(json, "", (_, value) -> next.getAndIncrement() == index ? other(value) : value);
       return JsonWriter.string(json).getBytes(UTF_8);
     }
 

@@ -250,7 +250,8 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     long after = sweptUpToMillis;
     for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {
       ExpiredPage page = readPage(transaction, after, expiry, expired.filter);
-      if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.getFirst())) {
+      if (page.rowsToDelete.isEmpty()
+          || rows.tryLockRow(transaction, page.rowsToDelete.getFirst())) {
         SweepProgress done = deletePage(transaction, page, expiry);
         return tried == 0 ? done : new SweepProgress(passed, done.step);
       }
