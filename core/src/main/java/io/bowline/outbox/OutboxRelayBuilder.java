@@ -68,11 +68,11 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * How long a lane of the outbox stays reserved for this relay without a renewal, by the clock of
-   * the database. The default is 10 s. Other relays take over the lanes of a crashed relay after
-   * 1.1 times the lease. If a process is paused for longer, its lanes are taken over too, and some
+   * How long its share of the outbox stays reserved for this relay without a renewal, by the clock
+   * of the database. The default is 10 s. Other relays take over the share of a crashed relay after
+   * 1.1 times the lease. If a process is paused for longer, its share is taken over too, and some
    * messages are sent twice, under the same ids. A relay whose broker answers nothing for a lease,
-   * and at least 5 s, leaves its lanes to the others.
+   * and at least 5 s, leaves its share to the others.
    *
    * @throws IllegalArgumentException unless it is from 1 s to 30 s
    */
@@ -86,9 +86,9 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * How many lanes are processed at the same time. These threads need a connection to the database
-   * only to park a key or release a lane, and one of them to delete. One further thread reads for
-   * all lanes. The default is 4.
+   * How many parts of the outbox are processed at the same time. These threads need a connection to
+   * the database only to park a key or release a part, and one of them to delete. One further
+   * thread reads for all parts. The default is 4.
    *
    * @throws IllegalArgumentException unless it is from 1 to 64
    */
@@ -124,8 +124,8 @@ public final class OutboxRelayBuilder {
 
   /**
    * Whether the relay publishes its confirmed numbers beside each topic, so that groups with an
-   * inbox notice the loss of a lane's last messages. It needs a SQL outbox that keeps sent
-   * messages. The default is on.
+   * inbox notice the loss of a lane's last messages. It needs a SQL outbox that keeps sent copies.
+   * The default is on.
    */
   public OutboxRelayBuilder publishWatermarks(boolean publishes) {
     this.publishesWatermarks = publishes;

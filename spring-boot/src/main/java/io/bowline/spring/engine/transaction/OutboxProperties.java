@@ -34,9 +34,10 @@ public record OutboxProperties(
    * The relay.
    *
    * @param enabled Whether this instance runs a relay. If not, another instance must run one.
-   * @param threads Number of lanes that are processed at once, each with a connection to the
-   *     database. Default: 4.
-   * @param lease How long the lanes of a crashed relay stay reserved, from 1s to 30s. Default: 10s.
+   * @param threads Number of parts of the outbox that are processed at once. A thread takes a
+   *     connection to the database only to park a key, release a part or delete rows. Default: 4.
+   * @param lease How long the share of a crashed relay stays reserved, from 1s to 30s. Default:
+   *     10s.
    * @param backoff Wait after a failed send; it doubles with each failure.
    * @param maxBackoff Longest wait after failed sends.
    * @param warnAfter Age of a waiting message at which health is DEGRADED. Default: 1m.
