@@ -1,27 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
+import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.transport.Receipt;
+import io.bowline.message.Received;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.transport.TopicSpec;
+import java.sql.Connection;
+import java.sql.SQLException;
 
-/** Asks for 100 beans to be deducted, and deducts them. Runs until it is stopped. */
-public final class FirstMessage {
-  public static void main(String[] arguments) {
-    String address = arguments.length > 0 ? arguments[0] : "kafka://localhost:9092";
-    Bowline bowline = Bowline.connect(address);
-    Runtime.getRuntime().addShutdownHook(new Thread(bowline::close)); // finishes running handlers
+void main(String[] arguments) throws Exception {
+  var database = new HikariDataSource();
+  database.setJdbcUrl("jdbc:h2:mem:shop;DB_CLOSE_ON_EXIT=FALSE");
+  JdbcSchema.of(database).create();
+  try (var connection = database.getConnection()) {
+    update(connection, "create table purchases (customer varchar(100))");
+    update(connection, "create table invoices (customer varchar(100))");
+  }
 
-    // Creates what is missing: the topic, and one for messages that cannot be processed.
-    TopicSpec topic = TopicSpec.of("beans.deduct").groups("bean-service").deadLetters("beans.dead");
-    bowline.admin().ensure(topic);
+  var bowline = Bowline.connect(arguments.length > 0 ? arguments[0] : "kafka://localhost:9092");
+  Runtime.getRuntime().addShutdownHook(new Thread(bowline::close));
+  var topic = TopicSpec.of("purchases").groups("billing").deadLetters("purchases.dead");
+  bowline.admin().ensure(topic);
 
-    bowline
-        .consumer(topic, "bean-service")
-        .start(message -> System.out.println("Deducted " + message.text() + " beans"));
+  var inbox = JdbcInbox.in(database, "billing").open();
+  bowline.consumer(topic, "billing").start(inbox.handler(this::bill));
 
-    ReliableProducer producer = bowline.producer("trade-service").open();
-    Receipt receipt = producer.send(Message.to("beans.deduct").key("user-7").text("100")).join();
-    System.out.println("Stored: " + receipt);
+  var outbox = JdbcOutbox.in(database, "shop");
+  OutboxRelay.of(outbox, bowline.producer("shop")).start();
+  outbox.inTransaction(connection -> { // the message is sent if and only if this commits
+    update(connection, "insert into purchases values (?)", "anna");
+    return outbox.append(connection, Message.to("purchases").key("anna").text("anna"));
+  });
+}
+
+// The invoice is committed once, even if the message arrives twice.
+void bill(Received message, Connection connection) throws SQLException {
+  update(connection, "insert into invoices values (?)", message.text());
+  IO.println("Billed " + message.text());
+}
+
+void update(Connection connection, String sql, String... values) throws SQLException {
+  try (var statement = connection.prepareStatement(sql)) {
+    for (int i = 0; i < values.length; i++) {
+      statement.setString(i + 1, values[i]);
+    }
+    statement.executeUpdate();
   }
 }

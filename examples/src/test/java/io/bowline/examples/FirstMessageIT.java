@@ -70,12 +70,8 @@ class FirstMessageIT {
     Process running = program.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
       Patience.until(
-          "the message is deducted",
-          () -> read(output).contains("Deducted 100 beans") || !running.isAlive(),
-          () -> read(output));
-      Patience.until(
-          "it is stored",
-          () -> read(output).contains("Stored: Receipt[") || !running.isAlive(),
+          "the purchase is billed",
+          () -> read(output).contains("Billed anna") || !running.isAlive(),
           () -> read(output));
       assertTrue(running.isAlive(), () -> read(output));
       assertFalse(read(output).matches("(?s).* (WARN|ERROR) .*"), () -> read(output));
