@@ -25,7 +25,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Each task with the rights that docs/operation/rabbitmq.md lists for it, and no other. */
+/** Each task with the rights that docs/internals/rights.md lists for it, and no other. */
 final class RabbitPermissionsIT {
   private static final String NOTHING = "^$";
 

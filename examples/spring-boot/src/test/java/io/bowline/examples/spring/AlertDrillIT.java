@@ -269,7 +269,7 @@ final class AlertDrillIT {
             replicas.stream()
                 .filter(one -> triage.runOn(one, READ_HEALTH).contains("DEGRADED"))
                 .toList());
-        runbook.require("stop that replica");
+        runbook.require("stop that instance");
         cutOff.terminate();
         replicas.remove(cutOff);
       }

@@ -36,15 +36,15 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Each store works with the rights that {@code docs/reference/scripts-and-rights.md} lists for it,
- * and no other.
+ * Each store works with the rights that {@code docs/internals/rights.md} lists for it, and no
+ * other.
  */
 @ParameterizedClass(name = "{0}")
 @EnumSource(
     value = TestDatabases.class,
     names = {"POSTGRESQL", "MARIADB"})
 final class GrantsIT {
-  private static final Path PAGE = Path.of("docs", "reference", "scripts-and-rights.md");
+  private static final Path PAGE = Path.of("docs", "internals", "rights.md");
   private static final Pattern ROW =
       Pattern.compile("\\| `(\\w+)`([^|]*)\\| ((?:`bowline_\\w+`(?:, )?)+) \\| ([a-z, ]+) \\|");
 

@@ -44,7 +44,7 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
       boolean denied = SqlFailureClassifier.isAccessDenied(failure);
       String advice =
           denied
-              ? "grant the rights that docs/reference/scripts-and-rights.md lists"
+              ? "grant the rights that docs/internals/rights.md lists"
               : "run the statements of " + script.resourceName(dialect);
       String elsewhere =
           SqlFailureClassifier.isMissingTable(failure) && connection.getAutoCommit()
