@@ -180,7 +180,7 @@ public record PauseGroup(PlacementStore store) {
     try {
       while (true) {
         GroupPause stored = findPause(group.name()).orElse(null);
-        if (stored == null || !stored.isSameOrderAs(pause)) {
+        if (stored == null || !stored.isSamePauseAs(pause)) {
           topics.clear();
           topics.addAll(group.topics());
           return Optional.of("Somebody has resumed the group meanwhile.");
@@ -212,7 +212,7 @@ public record PauseGroup(PlacementStore store) {
     GroupPause stored;
     do { // an instance may confirm the pause at this moment
       stored = findPause(group.name()).orElse(null);
-      if (stored == null || !stored.isSameOrderAs(planned)) {
+      if (stored == null || !stored.isSamePauseAs(planned)) {
         throw refuse(
             request,
             stored == null

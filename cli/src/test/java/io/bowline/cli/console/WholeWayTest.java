@@ -137,20 +137,20 @@ final class WholeWayTest {
     orders.send("anna", "bad");
     applyWithInbox("loyalty", "nothing");
     applyInBilling();
-    correct("mended");
+    correct("better");
     applyInBilling();
 
-    for (String term : List.of("mended", "Größe bad")) {
+    for (String term : List.of("better", "Größe bad")) {
       console
           .search(term)
           .says(
-              "mended",
+              "better",
               "Größe bad",
               "corrected for group " + orders.billing,
               "loyalty applied Recorded by the inbox; got the original body",
               orders.billing + " applied Recorded by the inbox; got the corrected body");
       String out = orders.find("--text=" + term, "--bodies").out();
-      Stream.of("mended", "Größe bad", "corrected for group " + orders.billing, "original body")
+      Stream.of("better", "Größe bad", "corrected for group " + orders.billing, "original body")
           .forEach(part -> assertTrue(out.contains(part), out));
     }
   }
@@ -164,14 +164,14 @@ final class WholeWayTest {
     try (Connection connection = orders.database.getConnection();
         var update =
             connection.prepareStatement("update bowline_retry_message set edited_body = ?")) {
-      update.setBytes(1, "mended".getBytes(UTF_8));
+      update.setBytes(1, "better".getBytes(UTF_8));
       update.execute();
     }
 
     console
-        .search("mended")
+        .search("better")
         .says("corrected for group " + orders.billing, "got the original body", "Größe a");
-    String out = orders.find("--text=mended").out();
+    String out = orders.find("--text=better").out();
     assertTrue(out.contains("corrected for group " + orders.billing), out);
   }
 
@@ -220,16 +220,16 @@ final class WholeWayTest {
   void theBodyThatAGroupHasAppliedIsFoundInItsRecord() {
     orders.send("anna", "bad");
     applyInBilling();
-    correct("mended");
+    correct("better");
     applyInBilling();
     broker.lose(orders.topic, _ -> true);
     broker.lose(orders.dead, _ -> true);
 
     assertEquals(
         List.of("failed, then replayed", "applied"),
-        way(console.search("mended").says("corrected for group " + orders.billing)));
+        way(console.search("better").says("corrected for group " + orders.billing)));
     assertEquals(
-        List.of("bad REPLAYED", "bad APPLIED"), places(orders.find("--text=mended", "--json")));
+        List.of("bad REPLAYED", "bad APPLIED"), places(orders.find("--text=better", "--json")));
   }
 
   @Test

@@ -269,7 +269,7 @@ public final class ConsumerBrokerChangeHold {
   private void followPause(TopicBrokerPlacementCheck check) {
     Optional<GroupPause> found = check.pause();
     boolean unchanged =
-        found.map(next -> pause.filter(next::isSameOrderAs).isPresent()).orElse(pause.isEmpty());
+        found.map(next -> pause.filter(next::isSamePauseAs).isPresent()).orElse(pause.isEmpty());
     if (!unchanged) {
       pauseListener.accept(found);
     }

@@ -8,11 +8,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * An operator's order that no instance of a group handles a message, of any topic. It is stored
+ * An operator's request that no instance of a group handles a message, of any topic. It is stored
  * beside the group's placements, so that one request reads both.
  *
  * @param confirmedTopics the topics of which a consumer has read this record and stopped. That
- *     tells the group's store from an outdated copy
+ *     distinguishes the group's store from an outdated copy
  */
 public record GroupPause(
     String group, String by, Instant since, String reason, Set<String> confirmedTopics) {
@@ -21,8 +21,8 @@ public record GroupPause(
     confirmedTopics = Set.copyOf(confirmedTopics);
   }
 
-  /** Whether both are one order, whoever has confirmed it meanwhile. */
-  public boolean isSameOrderAs(GroupPause other) {
+  /** Whether both are the same pause, whoever has confirmed it meanwhile. */
+  public boolean isSamePauseAs(GroupPause other) {
     return other.equals(new GroupPause(group, by, since, reason, other.confirmedTopics));
   }
 
