@@ -49,7 +49,7 @@ public final class TimeSkipper {
         Machine.class,
         (_, method, arguments) ->
             switch (method.getName()) {
-              case "clock" ->
+              case "newClock" ->
                   new SteadyClock(Instant.EPOCH, () -> System.nanoTime() + skippedNanos.get());
               case "timer" -> interceptTasks(method.invoke(Machine.REAL, arguments));
               default -> method.invoke(Machine.REAL, arguments);

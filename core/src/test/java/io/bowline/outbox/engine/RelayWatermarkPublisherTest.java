@@ -52,7 +52,7 @@ final class RelayWatermarkPublisherTest {
                 Machine.class.getClassLoader(),
                 new Class<?>[] {Machine.class},
                 (_, method, arguments) ->
-                    method.getName().equals("clock")
+                    method.getName().equals("newClock")
                         ? new SteadyClock(Instant.EPOCH, nanos::get)
                         : method.invoke(Machine.REAL, arguments));
     return new RelayWatermarkPublisher(
