@@ -46,7 +46,10 @@ final class ThrottledLogTest {
       log.warnFor(topic, "Topic {} is missing", topic);
     }
     assertEquals(
-        List.of("A send to orders failed", "Topic orders is missing", "Topic refunds is missing"),
+        List.of(
+            "A send to orders failed (logged at most once a minute)",
+            "Topic orders is missing (logged at most once a minute)",
+            "Topic refunds is missing (logged at most once a minute)"),
         events.stream().map(NormalizedParameters::normalize).map(ThrottledLogTest::text).toList());
   }
 
