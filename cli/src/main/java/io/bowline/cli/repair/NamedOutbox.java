@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
+import io.bowline.engine.store.UnreadableTable;
+import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
+import io.bowline.repair.engine.RepairRefused;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -172,12 +176,24 @@ public final class NamedOutbox {
     return outboxes;
   }
 
-  /** Has a relay send kept messages to every group again, logs that, and returns their number. */
+  /**
+   * Has a relay send kept messages to every group again, logs that, and returns their number.
+   *
+   * @param ids at least one, in the order of their sending
+   * @throws RepairRefused if the database refuses the first, as for a missing right
+   */
   public int resendToAllGroups(String topic, List<String> ids, String operator) {
     OutboxLedger kept = outboxes.sentLedger(name, null);
-    int resent = 0;
+    int resent;
+    try { // The first goes alone, so that its refusal proves that nothing was resent.
+      resent = kept.resend(topic, ids.subList(0, 1)).resent().size();
+    } catch (JdbcStoreException | UnreadableTable failure) {
+      throw ExitStatus.of(failure) == ExitStatus.UNREACHABLE
+          ? failure
+          : new RepairRefused("Nothing is resent. " + failure.getMessage(), failure);
+    }
     try {
-      for (int first = 0; first < ids.size(); first += OutboxLedger.MOST_AT_ONCE) {
+      for (int first = 1; first < ids.size(); first += OutboxLedger.MOST_AT_ONCE) {
         int last = Math.min(ids.size(), first + OutboxLedger.MOST_AT_ONCE);
         resent += kept.resend(topic, ids.subList(first, last)).resent().size();
       }

@@ -2,7 +2,6 @@
 package io.bowline.cli.repair;
 
 import io.bowline.engine.Plural;
-import io.bowline.engine.store.UnreadableTable;
 import io.bowline.gap.Gap;
 import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapResendHistory.Resend;
@@ -173,11 +172,8 @@ public record ResendGap(GapAccess access) {
           selection == null
               ? countOnly(0, source.outbox().resendToAllGroups(gap.topic(), plan.ids, operator))
               : toGroupOf(gap).apply(selection, new Operator(operator, false));
-    } catch (UnreadableTable | TransportException beforeFirstCopy) {
-      // The rights of a resend to one group are checked, and its failed sends are not thrown.
-      if (selection == null || beforeFirstCopy instanceof TransportException) {
-        var _ = tryRecord(gap, Optional.of(begun), plan.earlier);
-      }
+    } catch (RepairRefused | TransportException beforeFirstCopy) { // a failed send is not thrown
+      var _ = tryRecord(gap, Optional.of(begun), plan.earlier);
       throw beforeFirstCopy;
     }
     if (plan.coversGap && sent.confirmed() >= plan.expected.planned()) {

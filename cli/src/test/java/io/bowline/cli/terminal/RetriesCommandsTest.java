@@ -264,7 +264,10 @@ final class RetriesCommandsTest {
 
   @Test
   void redisIsOfferedOnlyForGaps() {
-    ends(ExitStatus.OK, "Only for gaps: redis://", Shell.run("retries", "list", "--help"));
+    ends(
+        ExitStatus.OK,
+        "Only for gaps and pauses: redis://",
+        Shell.run("retries", "list", "--help"));
     ends(
         ExitStatus.WRONG_USAGE,
         "only for gaps: redis://",
