@@ -19,6 +19,7 @@ import io.bowline.move.engine.TopicBrokerPlacementCodec;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.ReleasedBuild;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
@@ -261,7 +262,7 @@ final class GroupPauseIT {
   @Tag("long")
   @Test
   void anInstanceOfTheLastReleaseStartsAndWorksBesideThePause() throws Exception {
-    LastRelease.assumeBuilt();
+    ReleasedBuild.requireFolder();
     try (TwoTeams teams = new TwoTeams(Broker.KAFKA)) {
       teams.ensure();
       teams.startRelay();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.bowline.cli.TwoTeams.Broker;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.ReleasedBuild;
 import io.bowline.testkit.engine.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ final class HealthyTeamsIT {
   @ParameterizedTest
   @EnumSource
   void aHealthyBusyPairRaisesNothing(Broker broker) {
-    LastRelease.assumeBuilt();
+    ReleasedBuild.requireFolder();
     long first = Seed.value() + broker.name().hashCode();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       List<Executable> runs =

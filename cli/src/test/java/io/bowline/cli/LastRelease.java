@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-
 import io.bowline.Bowline;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.testkit.engine.ReleasedBuild;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,13 +47,6 @@ final class LastRelease {
     return Stream.of((String[]) call("listTopics", address)).toList();
   }
 
-  /** Skips the calling test if {@code scripts/released} has not built the release. */
-  static void assumeBuilt() {
-    assumeFalse(
-        System.getProperty("bowline.released", "").isEmpty(),
-        "Give Maven -Dbowline.released=$(scripts/released)");
-  }
-
   private static Object call(String name, Object... arguments) throws Exception {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
@@ -71,17 +62,11 @@ final class LastRelease {
     }
   }
 
-  private static synchronized ClassLoader classes() {
+  private static synchronized ClassLoader classes() throws MalformedURLException {
     if (classes == null) {
-      assumeBuilt();
       List<URL> urls = new ArrayList<>();
-      try (Stream<Path> jars =
-          Files.list(Path.of(System.getProperty("bowline.released"), "jars"))) {
-        for (Path jar : jars.toList()) {
-          urls.add(jar.toUri().toURL());
-        }
-      } catch (IOException failure) {
-        throw new UncheckedIOException(failure);
+      for (Path jar : ReleasedBuild.listJars()) {
+        urls.add(jar.toUri().toURL());
       }
       classes = new ReleasedClasses(urls.toArray(URL[]::new));
     }

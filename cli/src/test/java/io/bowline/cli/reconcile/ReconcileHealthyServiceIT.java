@@ -5,7 +5,6 @@ import static io.bowline.cli.reconcile.TestDatabase.Kind.POSTGRESQL;
 import static io.bowline.cli.terminal.ExitStatus.OK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
@@ -19,6 +18,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.ReleasedBuild;
 import io.bowline.testkit.servers.JavaCommand;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("long")
 final class ReconcileHealthyServiceIT {
-  private static final String RELEASE = System.getProperty("bowline.released", "");
+
   private static final int RUNS = 20;
   private static final int REPLICAS = 3;
 
@@ -74,7 +74,7 @@ final class ReconcileHealthyServiceIT {
   @ParameterizedTest
   @EnumSource
   void everyRunIsClean(Broker broker) throws Exception {
-    assumeFalse(RELEASE.isEmpty(), "Give Maven -Dbowline.released=$(scripts/released)");
+    ReleasedBuild.requireFolder();
     TestDatabase database = new TestDatabase(POSTGRESQL);
     try (Shop shop = new Shop(broker.address(), database, database)) {
       shop.open(4);
@@ -179,7 +179,7 @@ final class ReconcileHealthyServiceIT {
         List.of(
             shop.brokerAddress, shop.receiver.address, shop.topic, shop.group, shop.deadLetters());
     String classPath =
-        Path.of(RELEASE, "jars")
+        ReleasedBuild.requireFolder().resolve("jars")
             + File.separator
             + "*"
             + File.pathSeparator

@@ -2,12 +2,12 @@
 package io.bowline.examples.flyway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.examples.flyway.MovingShop.Billing;
 import io.bowline.examples.flyway.MovingShop.Release;
 import io.bowline.examples.flyway.MovingShop.WithBowline;
 import io.bowline.examples.flyway.MovingShop.WithoutBowline;
+import io.bowline.testkit.engine.ReleasedBuild;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -156,9 +156,8 @@ final class MovingInAndOutIT {
   }
 
   private static void copyReleasedLocation(String vendor, Path folder) throws IOException {
-    String release = System.getProperty("bowline.released", "");
-    assumeFalse(release.isEmpty(), "Give Maven -Dbowline.released=$(scripts/released)");
-    try (FileSystem jar = FileSystems.newFileSystem(Path.of(release, "jars", "stores-jdbc.jar"));
+    Path store = ReleasedBuild.requireFolder().resolve("jars/stores-jdbc.jar");
+    try (FileSystem jar = FileSystems.newFileSystem(store);
         var files = Files.newDirectoryStream(jar.getPath("bowline", "flyway", vendor))) {
       for (Path file : files) {
         Files.copy(file, folder.resolve(String.valueOf(file.getFileName())));

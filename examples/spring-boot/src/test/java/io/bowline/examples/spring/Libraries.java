@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.spring;
 
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-
+import io.bowline.testkit.engine.ReleasedBuild;
 import java.io.File;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,25 +12,14 @@ final class Libraries {
   private Libraries() {}
 
   static List<String> today() {
-    return classPathOutside(Path.of("target")).toList();
-  }
-
-  static List<String> ofLastRelease() throws IOException {
-    try (Stream<Path> jars = Files.list(lastRelease().resolve("jars"))) {
-      return Stream.concat(jars.map(Path::toString), classPathOutside(Manual.ROOT)).toList();
-    }
-  }
-
-  /** The folder of {@code scripts/released}. Skips the calling test if there is none. */
-  static Path lastRelease() {
-    String folder = System.getProperty("bowline.released", "");
-    assumeFalse(folder.isEmpty(), "Give Maven -Dbowline.released=$(scripts/released)");
-    return Path.of(folder);
-  }
-
-  private static Stream<String> classPathOutside(Path folder) {
-    Path excluded = folder.toAbsolutePath().normalize();
+    Path own = Path.of("target").toAbsolutePath();
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(entry -> !Path.of(entry).toAbsolutePath().normalize().startsWith(excluded));
+        .filter(entry -> !Path.of(entry).toAbsolutePath().normalize().startsWith(own))
+        .toList();
+  }
+
+  static List<String> ofLastRelease() {
+    Path repository = Manual.ROOT.toAbsolutePath().normalize();
+    return ReleasedBuild.classPath(entry -> entry.startsWith(repository));
   }
 }

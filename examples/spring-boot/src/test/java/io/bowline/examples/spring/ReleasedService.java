@@ -3,6 +3,7 @@ package io.bowline.examples.spring;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.engine.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,7 +32,7 @@ interface ReleasedService {
 
   /** A file or folder of the last release's repository. */
   static Path released(String path) {
-    return Libraries.lastRelease().resolve("sources").resolve(path);
+    return ReleasedBuild.requireFolder().resolve("sources").resolve(path);
   }
 
   /** Fails unless the page about upgrades has these words. */
