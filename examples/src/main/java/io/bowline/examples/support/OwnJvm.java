@@ -2,6 +2,7 @@
 package io.bowline.examples.support;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -34,12 +35,11 @@ public final class OwnJvm {
   private static ProcessBuilder prepareJava(List<String> program, String... arguments) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     ProcessBuilder builder =
-        new ProcessBuilder(
-            java,
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow");
+        new ProcessBuilder(java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    // The same libraries need the same access, such as --enable-native-access.
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("--"))
+        .forEach(builder.command()::add);
     builder.command().addAll(program);
     builder.command().addAll(List.of(arguments));
     return builder;
