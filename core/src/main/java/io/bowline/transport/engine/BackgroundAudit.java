@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
-import io.bowline.audit.AuditMode;
-import io.bowline.audit.AuditReport;
 import io.bowline.audit.Audited;
-import io.bowline.audit.Finding;
-import io.bowline.audit.TopicAudit;
-import io.bowline.engine.Threads;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
-import java.time.Duration;
+import io.bowline.transport.engine.TopicAuditQueue.Broker;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,16 +26,12 @@ public final class BackgroundAudit implements AutoCloseable {
   private static final Pattern LOOPBACK =
       Pattern.compile("(?i)(localhost|127[.][0-9.]+|\\[::1]):[0-9]+");
 
-  private record Target(String address, Supplier<BrokerAdmin> admin, ExecutorService thread) {}
-
-  private final @Nullable Target target;
+  private final @Nullable Supplier<Optional<Broker>> broker;
+  private final TopicAuditQueue queue = new TopicAuditQueue();
   private final Set<Audited> requested = new HashSet<>();
 
-  /** Used by the thread of the audit. */
-  private final Set<Finding> logged = new HashSet<>();
-
-  private BackgroundAudit(@Nullable Target target) {
-    this.target = target;
+  private BackgroundAudit(@Nullable Supplier<Optional<Broker>> broker) {
+    this.broker = broker;
   }
 
   /** The audit of a broker, or {@link #NONE} for one on this machine, as in development. */
@@ -49,11 +39,7 @@ public final class BackgroundAudit implements AutoCloseable {
     return address.scheme().equals("memory")
             || address.hosts(0).stream().allMatch(LOOPBACK.asMatchPredicate())
         ? NONE
-        : new BackgroundAudit(
-            new Target(
-                address.toString(),
-                admin,
-                Threads.newPool("bowline-audit", 1, Duration.ofSeconds(1))));
+        : new BackgroundAudit(() -> Optional.of(new Broker(address.toString(), admin.get())));
   }
 
   /** Starts the audit of a producer's topic, unless that was done. Neither waits nor throws. */
@@ -63,45 +49,24 @@ public final class BackgroundAudit implements AutoCloseable {
 
   /** Starts the audit of a group's topic, unless that was done. Neither waits nor throws. */
   public void requestForGroup(String topic, String group, @Nullable String deadLetterTopic) {
-    if (target != null) {
+    if (broker != null) {
       Audited use = Audited.topic(topic).groups(group);
       request(deadLetterTopic == null ? use : use.deadLetters(deadLetterTopic));
     }
   }
 
   private void request(Audited use) {
-    Target broker = target;
     if (broker != null) {
       synchronized (this) {
-        if (!broker.thread.isShutdown() && requested.size() < MAX_USES && requested.add(use)) {
-          broker.thread.execute(() -> auditAndLog(broker, use));
+        if (requested.size() < MAX_USES && requested.add(use)) {
+          queue.add("", broker, use, _ -> {});
         }
       }
     }
   }
 
-  private void auditAndLog(Target broker, Audited use) {
-    try {
-      TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin.get(), use);
-      List<Finding> fresh =
-          audit.findings().stream().filter(one -> !one.isFine() && logged.add(one)).toList();
-      if (!fresh.isEmpty() && !broker.thread.isShutdown()) {
-        TopicAuditor.logAndEnforce(
-            AuditMode.WARN,
-            new AuditReport(
-                broker.address, List.of(new TopicAudit(audit.topic(), audit.durability(), fresh))));
-      }
-    } catch (RuntimeException failure) {
-      if (!broker.thread.isShutdown()) { // otherwise the close has interrupted it
-        throw failure;
-      }
-    }
-  }
-
   @Override
-  public synchronized void close() {
-    if (target != null) {
-      target.thread.shutdownNow();
-    }
+  public void close() {
+    queue.close();
   }
 }

@@ -8,23 +8,14 @@ import io.bowline.audit.AuditReport;
 import io.bowline.audit.Audited;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
-import io.bowline.engine.Threads;
-import io.bowline.transport.BrokerAdmin;
-import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicAuditQueue;
 import io.bowline.transport.engine.TopicAuditor;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,29 +30,9 @@ public final class ServiceTopicAuditor {
   /** How long the start waits for audits in the background: 5 s. */
   private static final Duration MAX_START_DELAY = Duration.ofSeconds(5);
 
-  private record Use(String brokerBeanName, Audited audited) {
-    boolean covers(Use other) {
-      return brokerBeanName.equals(other.brokerBeanName)
-          && audited.topic().equals(other.audited.topic())
-          && audited.groups().containsAll(other.audited.groups())
-          && (other.audited.deadLetters().isEmpty()
-              || other.audited.deadLetters().equals(audited.deadLetters()));
-    }
-  }
-
-  private record WaitingAudit(Use use, Supplier<Bowline> broker, boolean canBeListed) {}
-
-  private record LoggedFinding(String address, Finding finding) {}
-
   private final AuditMode mode;
-  private final ExecutorService background =
-      Threads.newPool("bowline-audit", 1, Duration.ofSeconds(1));
-  private final Set<Use> auditedUses = ConcurrentHashMap.newKeySet();
-  private final Set<LoggedFinding> logged = ConcurrentHashMap.newKeySet();
+  private final TopicAuditQueue queue = new TopicAuditQueue();
   private final Map<Audited, TopicAudit> configuredAudits = new ConcurrentHashMap<>();
-
-  /** The audits that the background thread has not begun. Guarded by this. */
-  private final List<WaitingAudit> waiting = new ArrayList<>();
 
   private volatile boolean loggedInMemory;
 
@@ -75,9 +46,8 @@ public final class ServiceTopicAuditor {
       AuditReport report = broker.audit(mode, topics);
       for (int i = 0; i < topics.size(); i++) {
         TopicAudit audit = report.topics().get(i);
-        auditedUses.add(new Use("", topics.get(i)));
+        queue.recordAudit("", report.broker(), topics.get(i), audit);
         configuredAudits.put(topics.get(i), audit);
-        audit.findings().forEach(one -> logged.add(new LoggedFinding(report.broker(), one)));
       }
     }
   }
@@ -111,65 +81,22 @@ public final class ServiceTopicAuditor {
    * @param readsNamedQueue whether the group reads an existing queue, so that {@code
    *     bowline.topics} must not list it
    */
-  public synchronized void auditInBackground(
+  public void auditInBackground(
       String brokerBeanName, Supplier<Bowline> broker, Audited topic, boolean readsNamedQueue) {
-    Use use = new Use(brokerBeanName, topic);
-    if (!isActive() || auditedUses.stream().anyMatch(earlier -> earlier.covers(use))) {
-      return;
-    }
-    auditedUses.add(use);
-    waiting.add(new WaitingAudit(use, broker, brokerBeanName.isEmpty() && !readsNamedQueue));
-    background.execute(() -> takeWaitingAuditsByBroker().forEach(this::auditTogether));
-  }
-
-  private synchronized Collection<List<WaitingAudit>> takeWaitingAuditsByBroker() {
-    Map<String, List<WaitingAudit>> byBroker =
-        waiting.stream()
-            .collect(
-                Collectors.groupingBy(
-                    one -> one.use.brokerBeanName, LinkedHashMap::new, Collectors.toList()));
-    waiting.clear();
-    return byBroker.values();
-  }
-
-  private void auditTogether(List<WaitingAudit> ofOneBroker) {
-    List<Audited> topics = ofOneBroker.stream().map(one -> one.use.audited).toList();
-    int done = 0;
-    try {
-      Bowline broker = ofOneBroker.getFirst().broker.get();
-      if (skipIfInMemory(broker)) {
-        return;
-      }
-      BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(broker.admin(), topics);
-      for (; done < topics.size() && isActive(); done++) {
-        // Bowline.audit would log findings again that an earlier audit has logged.
-        warnOfNewFindings(
-            broker.displayAddress(),
-            TopicAuditor.auditDespiteFailures(batch, topics.get(done)),
-            ofOneBroker.get(done).canBeListed);
-      }
-    } catch (RuntimeException failure) {
-      if (isActive()) {
-        for (Audited topic : topics.subList(done, topics.size())) {
-          log.warn("Topic {} could not be audited (bowline.audit)", topic.topic(), failure);
-        }
-      }
+    if (mode != AuditMode.OFF) {
+      queue.add(
+          brokerBeanName,
+          () ->
+              Optional.of(broker.get())
+                  .filter(one -> !skipIfInMemory(one))
+                  .map(one -> new TopicAuditQueue.Broker(one.displayAddress(), one.admin())),
+          topic,
+          audit -> warnIfNotEnforced(audit, brokerBeanName.isEmpty() && !readsNamedQueue));
     }
   }
 
-  private void warnOfNewFindings(String address, TopicAudit audit, boolean canBeListed) {
-    List<Finding> fresh =
-        audit.findings().stream()
-            .filter(one -> !one.isFine() && logged.add(new LoggedFinding(address, one)))
-            .toList();
-    if (fresh.isEmpty() || !isActive()) {
-      return;
-    }
-    TopicAuditor.logAndEnforce(
-        AuditMode.WARN,
-        new AuditReport(
-            address, List.of(new TopicAudit(audit.topic(), audit.durability(), fresh))));
-    if (mode == AuditMode.ENFORCE && audit.critical().stream().anyMatch(fresh::contains)) {
+  private void warnIfNotEnforced(TopicAudit audit, boolean canBeListed) {
+    if (mode == AuditMode.ENFORCE && !audit.critical().isEmpty()) {
       log.warn(
           "These findings about topic {} only warn, since bowline.audit=enforce applies to what"
               + " bowline.topics lists. To enforce them, {}",
@@ -192,32 +119,19 @@ public final class ServiceTopicAuditor {
 
   /** Waits a while for the audits in the background, so that a short job logs its findings too. */
   void awaitAudits() {
-    CountDownLatch done = new CountDownLatch(1);
-    synchronized (this) {
-      if (!isActive()) {
-        return;
-      }
-      background.execute(done::countDown);
-    }
-    try {
-      var _ = done.await(MAX_START_DELAY.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+    if (mode != AuditMode.OFF) {
+      queue.awaitAudits(MAX_START_DELAY);
     }
   }
 
   void warnOfNothingToAudit() {
-    if (isActive()) {
+    if (mode != AuditMode.OFF && queue.isOpen()) {
       log.warn(
           "bowline.audit has nothing to check at the start. Name the topics in bowline.topics");
     }
   }
 
-  private boolean isActive() {
-    return mode != AuditMode.OFF && !background.isShutdown();
-  }
-
-  synchronized void close() {
-    background.shutdownNow();
+  void close() {
+    queue.close();
   }
 }
