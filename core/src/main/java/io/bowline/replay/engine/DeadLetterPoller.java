@@ -50,23 +50,14 @@ final class DeadLetterPoller {
     lastProgressNanos = timeBudget.nowNanos();
   }
 
+  /** Whether a lane or a letter has ever arrived. */
+  boolean hasProgressed() {
+    return hasProgressed;
+  }
+
+  /** Whether no {@linkplain #recordProgress progress} was recorded for this long. */
   boolean isSilentFor(Duration span) {
     return timeBudget.hasPassed(lastProgressNanos, span);
-  }
-
-  /**
-   * Whether the silence is long enough to be taken for the end.
-   *
-   * @param expectsMore whether a letter is known to be on its way
-   */
-  boolean isSilentLongEnoughToEnd(boolean expectsMore) {
-    return isSilentFor(
-        hasProgressed && !expectsMore ? limits.quietTime() : limits.arrivalTimeout());
-  }
-
-  /** Whether letters that the broker counts are no longer worth waiting for. */
-  boolean isSilentPastTakeoverTimeout() {
-    return isSilentFor(limits.takeoverTimeout());
   }
 
   /**

@@ -24,7 +24,10 @@ import java.util.Set;
 
 /**
  * Reads dead letters where the broker has no cursor: as a member of the reading group that settles
- * nothing. Its end is the broker's count, and silence only if there is none.
+ * nothing.
+ *
+ * <p>If the broker counts the letters, the cursor ends when it has read them all, and a long
+ * silence before that is a failure. Otherwise silence is its end.
  */
 final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
   private static final int LETTERS_PER_POLL = 8;
@@ -92,7 +95,12 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
                 Math.min(
                     LETTERS_PER_POLL,
                     limits.maxUnacknowledged() - countdown.processedRecordCount());
-    failIfNoMoreCanArrive(room);
+    if (room == 0) {
+      throw incompleteReadFailure("no more are read without acknowledging them");
+    }
+    if (countdown.isKnown()) {
+      failIfCountedLettersDoNotArrive();
+    }
     prefetching.ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
     for (Delivery delivery : reader.poll(room, wait)) {
@@ -109,24 +117,23 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
     return fresh;
   }
 
-  private void failIfNoMoreCanArrive(int pollCapacity) {
-    if (pollCapacity == 0) {
-      throw incompleteReadFailure("no more are read without acknowledging them");
+  /** A lane at its limit explains a silence at once. Without one, a takeover may be under way. */
+  private void failIfCountedLettersDoNotArrive() {
+    if (!reader.isSilentFor(limits.quietTime())) {
+      return;
     }
-    if (countdown.isKnown() && reader.isSilentFor(limits.quietTime())) {
-      Optional<String> limit =
-          lanes.stream()
-              .map(TransportCapabilityLookup.lanePausing(subscription)::laneLimit)
-              .flatMap(Optional::stream)
-              .findFirst();
-      if (limit.isPresent()) {
-        throw incompleteReadFailure(
-            "a lane delivers no more without acknowledgements, as " + limit.get());
-      }
-      if (reader.isSilentPastTakeoverTimeout()) {
-        throw incompleteReadFailure(
-            subscription.readFailure().orElse("another reader may hold the rest"));
-      }
+    Optional<String> laneLimit =
+        lanes.stream()
+            .map(TransportCapabilityLookup.lanePausing(subscription)::laneLimit)
+            .flatMap(Optional::stream)
+            .findFirst();
+    if (laneLimit.isPresent()) {
+      throw incompleteReadFailure(
+          "a lane delivers no more without acknowledgements, as " + laneLimit.get());
+    }
+    if (reader.isSilentFor(limits.takeoverTimeout())) {
+      throw incompleteReadFailure(
+          subscription.readFailure().orElse("another reader may hold the rest"));
     }
   }
 
@@ -142,7 +149,7 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
   public boolean isAtEnd() {
     return countdown.isKnown()
         ? reader.hasReadAllCounted(_ -> false)
-        : reader.isSilentLongEnoughToEnd(lanes.isEmpty());
+        : reader.isSilentFor(lanes.isEmpty() ? limits.arrivalTimeout() : limits.quietTime());
   }
 
   @Override

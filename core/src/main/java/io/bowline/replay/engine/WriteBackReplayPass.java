@@ -248,7 +248,7 @@ final class WriteBackReplayPass implements LaneListener {
     if (!countdown.isKnown() || hasReadAllCounted() || isEmptyAtBroker()) {
       return End.DONE;
     }
-    if (reader.isSilentPastTakeoverTimeout()) {
+    if (reader.isSilentFor(limits.takeoverTimeout())) {
       String why = subscription.readFailure().orElse("another replay may hold them; try again");
       stopWithFailure(
           "the broker has more dead letters than the %d that arrived: %s"
@@ -289,7 +289,8 @@ final class WriteBackReplayPass implements LaneListener {
   }
 
   private boolean isSilentLongEnoughToEnd() {
-    return reader.isSilentLongEnoughToEnd(awaitsWrittenBackLetter());
+    boolean expectsMore = awaitsWrittenBackLetter() || !reader.hasProgressed();
+    return reader.isSilentFor(expectsMore ? limits.arrivalTimeout() : limits.quietTime());
   }
 
   private boolean awaitsWrittenBackLetter() {
