@@ -103,6 +103,8 @@ module io.bowline.core {
       io.bowline.mongodb,
       io.bowline.spring,
       io.bowline.testkit.memory;
+  exports io.bowline.producer.engine to
+      io.bowline.spring;
   exports io.bowline.producer.engine.caller to
       io.bowline.jdbc,
       io.bowline.mongodb,

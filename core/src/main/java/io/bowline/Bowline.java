@@ -10,6 +10,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
+import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.MissingLoggerWarning;
 import io.bowline.engine.ParallelTasks;
@@ -66,7 +67,8 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  */
-public final class Bowline implements AutoCloseable {
+@SuppressWarnings("exports")
+public final class Bowline extends HasInternals<Connected> implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
 
   private final Connected broker;
@@ -348,6 +350,17 @@ public final class Bowline implements AutoCloseable {
     closeConcurrently(all.stream().filter(one -> !(one instanceof ReliableConsumer)).toList());
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
+  }
+
+  /**
+   * Not for users.
+   *
+   * @hidden
+   */
+  @Internal
+  @Override
+  protected Connected internals() {
+    return broker;
   }
 
   private void closeConcurrently(List<? extends AutoCloseable> clients) {

@@ -8,6 +8,7 @@ import io.bowline.consumer.engine.ConsumerAssembler;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
 import io.bowline.consumer.engine.framework.CallLimits;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.gap.GapSettings;
@@ -39,6 +40,7 @@ import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.startup.RenamedGroupCheck;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.gap.GapListener;
@@ -70,7 +72,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a consumer, all with safe defaults. Not thread-safe. */
-public final class ConsumerBuilder {
+@SuppressWarnings("exports")
+public final class ConsumerBuilder extends HasInternals<ConsumerInternals> {
   /** The default {@link #concurrency}: 16 handler threads. */
   public static final int DEFAULT_CONCURRENCY = 16;
 
@@ -160,7 +163,6 @@ public final class ConsumerBuilder {
    * @hidden
    */
   @Internal
-  @SuppressWarnings("exports")
   public ConsumerBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
     this.topic = Names.required("topic", topic);
@@ -206,18 +208,6 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Filters out copies of messages that the group gets from another topic. A version guard is
-   * allowed, since it misses no version.
-   *
-   * @hidden for Spring listeners
-   */
-  @Internal
-  public ConsumerBuilder leaveOutCopies(Predicate<Received> isCopy) {
-    this.messageFilter = messageFilter.and(isCopy.negate());
-    return this;
-  }
-
-  /**
    * Confirms that a new group starts with the oldest message. The default is the oldest message
    * too. But without this call, {@link #fromNewest} or {@link #from}, a new group with an inbox or
    * a version guard waits if it may be another one renamed.
@@ -225,18 +215,6 @@ public final class ConsumerBuilder {
   public ConsumerBuilder fromOldest() {
     this.isStartChosen = true;
     this.groupStart = null;
-    return this;
-  }
-
-  /**
-   * Declares that the start position so far is a default for many groups, and so does not show that
-   * this one is really new.
-   *
-   * @hidden for Spring listeners
-   */
-  @Internal
-  public ConsumerBuilder startPositionIsDefault() {
-    this.isStartChosen = false;
     return this;
   }
 
@@ -289,44 +267,6 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder orderPerLane() {
     this.ordering = Ordering.PER_LANE;
-    return this;
-  }
-
-  /**
-   * Keeps the {@linkplain #orderPerLane order of each lane} among the messages that this member
-   * receives, also where members share a lane.
-   *
-   * @hidden for ported Spring services
-   */
-  @Internal
-  public ConsumerBuilder orderAsReceived() {
-    if (ordering == Ordering.PER_KEY) {
-      this.ordering = Ordering.PER_LANE_AS_RECEIVED;
-    }
-    return this;
-  }
-
-  /**
-   * Also limits the running calls together with the other consumers that are given this limit.
-   *
-   * @hidden for Spring listeners of several topics
-   */
-  @Internal
-  @SuppressWarnings("exports")
-  public ConsumerBuilder concurrencySharedBy(SharedConcurrency consumers) {
-    this.sharedConcurrency = consumers;
-    return this;
-  }
-
-  /**
-   * Without a dead-letter topic, copies a message that has failed for good with such a failure to
-   * the dead-letter route of its queue, if that has one.
-   *
-   * @hidden for ported Spring services
-   */
-  @Internal
-  public ConsumerBuilder rejectOn(Predicate<Throwable> failure) {
-    this.failureClasses = failureClasses.withDeadLetterRoutePredicate(failure);
     return this;
   }
 
@@ -402,27 +342,6 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder retry(Retry retry) {
     this.retry = Objects.requireNonNull(retry);
-    return countEveryFailure();
-  }
-
-  /**
-   * Changes the waits of the retries, and not which failures use an attempt.
-   *
-   * @hidden for the starter
-   */
-  @Internal
-  public ConsumerBuilder backoff(Duration first, Duration longest) {
-    this.retry = retry.backoff(first, longest);
-    return this;
-  }
-
-  /**
-   * Lets every failure use an attempt, so that a test does not wait for the end of an outage.
-   *
-   * @hidden for the starter
-   */
-  @Internal
-  public ConsumerBuilder countEveryFailure() {
     this.countsEveryFailure = true;
     return this;
   }
@@ -868,48 +787,6 @@ public final class ConsumerBuilder {
                 .acrossKeys());
   }
 
-  /**
-   * As {@link #startBatchesAcrossKeys}, for an inbox that passes its messages to the user's code
-   * one at a time, each in its {@link io.bowline.message.engine.MessageObservationScope}.
-   *
-   * @param refusal makes the error for a setting that would not apply to each message as it does
-   *     with {@link #start}
-   * @hidden for Spring listeners whose messages share a transaction
-   */
-  @Internal
-  public ReliableConsumer startSharingTransactions(
-      int maxBatchSize, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
-    if (!Double.isInfinite(maxCallsPerSecond)) {
-      throw refusal.apply(
-          "its rate limit would count transactions instead of messages. Remove the rate limit");
-    }
-    if (dedupeStore != null) {
-      throw refusal.apply("its dedupe store claims messages one by one. Remove the store");
-    }
-    for (HandlerInterceptor interceptor : interceptors) {
-      if (!(interceptor instanceof MdcInterceptor)) {
-        throw refusal.apply(
-            "its interceptor %s runs around the transaction of one message. Only HandlerInterceptor.mdc works inside a shared one. Move the code to the listener or to an aspect"
-                .formatted(interceptor.getClass().getName()));
-      }
-    }
-    return startConsumer(
-        HandlerStores.of(inbox),
-        chain -> SharedTransactionCall.of(maxBatchSize, chain, messageFilter.predicate(), inbox));
-  }
-
-  /**
-   * Describes the consumer's service, for the warnings at its start and the stores of its tests.
-   *
-   * @hidden for Spring listeners
-   */
-  @Internal
-  @SuppressWarnings("exports")
-  public ConsumerBuilder withinService(ServiceDescription description) {
-    this.service = description;
-    return this;
-  }
-
   private ReliableConsumer startConsumer(
       HandlerStores handlerStores, Function<InterceptorChain, HandlerAdapter> adapterFactory) {
     replaceStoresOfRealBrokerInTest();
@@ -1035,5 +912,82 @@ public final class ConsumerBuilder {
         new DispositionSettings(retry, waitsOutOutages(), failureClasses, deadLetterTopic),
         new SettlementSettings(commitInterval == null && handlerStores.isInbox()),
         new BacklogSettings(lagCheckInterval, backlogAlarm));
+  }
+
+  /**
+   * Not for users.
+   *
+   * @hidden
+   */
+  @Internal
+  @Override
+  protected ConsumerInternals internals() {
+    return new Hidden();
+  }
+
+  private final class Hidden implements ConsumerInternals {
+    @Override
+    public void describeService(ServiceDescription description) {
+      service = description;
+    }
+
+    @Override
+    public void leaveOutCopies(Predicate<Received> isCopy) {
+      messageFilter = messageFilter.and(isCopy.negate());
+    }
+
+    @Override
+    public void markStartPositionAsDefault() {
+      isStartChosen = false;
+    }
+
+    @Override
+    public void orderAsReceived() {
+      if (ordering == Ordering.PER_KEY) {
+        ordering = Ordering.PER_LANE_AS_RECEIVED;
+      }
+    }
+
+    @Override
+    public void shareConcurrency(SharedConcurrency consumers) {
+      sharedConcurrency = consumers;
+    }
+
+    @Override
+    public void rejectOn(Predicate<Throwable> failure) {
+      failureClasses = failureClasses.withDeadLetterRoutePredicate(failure);
+    }
+
+    @Override
+    public void setBackoff(Duration first, Duration longest) {
+      retry = retry.backoff(first, longest);
+    }
+
+    @Override
+    public void countEveryFailure() {
+      countsEveryFailure = true;
+    }
+
+    @Override
+    public ReliableConsumer startSharingTransactions(
+        int maxBatchSize, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
+      if (!Double.isInfinite(maxCallsPerSecond)) {
+        throw refusal.apply(
+            "its rate limit would count transactions instead of messages. Remove the rate limit");
+      }
+      if (dedupeStore != null) {
+        throw refusal.apply("its dedupe store claims messages one by one. Remove the store");
+      }
+      for (HandlerInterceptor interceptor : interceptors) {
+        if (!(interceptor instanceof MdcInterceptor)) {
+          throw refusal.apply(
+              "its interceptor %s runs around the transaction of one message. Only HandlerInterceptor.mdc works inside a shared one. Move the code to the listener or to an aspect"
+                  .formatted(interceptor.getClass().getName()));
+        }
+      }
+      return startConsumer(
+          HandlerStores.of(inbox),
+          chain -> SharedTransactionCall.of(maxBatchSize, chain, messageFilter.predicate(), inbox));
+    }
   }
 }

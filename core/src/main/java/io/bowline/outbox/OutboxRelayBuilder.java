@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
+import io.bowline.engine.Internals;
 import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.outbox.engine.RelaySettings;
 import io.bowline.outbox.engine.store.CheckedAtRelayStart;
+import io.bowline.outbox.engine.store.RelayInternals;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.retry.Retry;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -15,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Settings of an {@link OutboxRelay}, all with safe defaults. Not thread-safe. */
-public final class OutboxRelayBuilder {
+@SuppressWarnings("exports")
+public final class OutboxRelayBuilder extends HasInternals<RelayInternals> {
   /** The default {@link #lease}: 10 s. */
   public static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
 
@@ -48,23 +53,12 @@ public final class OutboxRelayBuilder {
   private Duration minPollPause = Duration.ofMillis(2);
   private boolean publishesWatermarks = true;
   private @Nullable MeterRegistry registry;
-  private final ProducerBuilder producer;
+  private final ProducerInternals producer;
 
   OutboxRelayBuilder(OutboxStore store, ProducerBuilder producer) {
     this.store = Objects.requireNonNull(store);
-    this.registry = producer.telemetry().meters().orElse(null);
-    this.producer = Objects.requireNonNull(producer);
-  }
-
-  /**
-   * Names the outbox in logs and metrics. The default is the name of the store.
-   *
-   * @hidden for the starter, whose outboxes in several databases have one name
-   */
-  @Internal
-  public OutboxRelayBuilder label(String outboxLabel) {
-    label = outboxLabel;
-    return this;
+    this.producer = Internals.of(producer);
+    this.registry = this.producer.broker().telemetry().meters().orElse(null);
   }
 
   /**
@@ -142,17 +136,6 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * The shortest time between two polls, however often the relay is woken. The default is 2 ms.
-   *
-   * @hidden for the durable producer, whose relay and senders take turns at one file
-   */
-  @Internal
-  public OutboxRelayBuilder leastPause(Duration pause) {
-    this.minPollPause = Objects.requireNonNull(pause);
-    return this;
-  }
-
-  /**
    * Opens the producer and starts sending. If the store does not answer, it is retried.
    *
    * @throws RuntimeException if the producer cannot be opened
@@ -198,6 +181,29 @@ public final class OutboxRelayBuilder {
                   + " relay",
               store.name(),
               ignored);
+    }
+  }
+
+  /**
+   * Not for users.
+   *
+   * @hidden
+   */
+  @Internal
+  @Override
+  protected RelayInternals internals() {
+    return new Hidden();
+  }
+
+  private final class Hidden implements RelayInternals {
+    @Override
+    public void setLabel(String outboxLabel) {
+      label = outboxLabel;
+    }
+
+    @Override
+    public void setMinPollPause(Duration pause) {
+      minPollPause = Objects.requireNonNull(pause);
     }
   }
 }

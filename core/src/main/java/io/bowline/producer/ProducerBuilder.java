@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptorChain;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.SendEngine;
 import io.bowline.producer.engine.flow.SendWindowLimits;
@@ -17,7 +19,6 @@ import io.bowline.producer.engine.send.RecentEpochs;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.sequence.KeySequences;
-import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.Objects;
@@ -26,7 +27,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a producer, all with safe defaults. Not thread-safe. */
-public final class ProducerBuilder {
+@SuppressWarnings("exports")
+public final class ProducerBuilder extends HasInternals<ProducerInternals> {
   /** The default {@link #deadline}: 2 min. */
   public static final Duration DEFAULT_DEADLINE = Duration.ofMinutes(2);
 
@@ -64,7 +66,7 @@ public final class ProducerBuilder {
   private @Nullable SentLogSettings sentLogSettings;
   private @Nullable KeySequences sequences;
   private MessageInterceptorChain interceptors = MessageInterceptorChain.NONE;
-  private boolean logsFailures = true;
+
   private final Set<String> settingsThatRelaysIgnore = new TreeSet<>();
 
   /**
@@ -75,7 +77,6 @@ public final class ProducerBuilder {
    * @hidden
    */
   @Internal
-  @SuppressWarnings("exports")
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
     this.source = Names.required("source", source);
@@ -84,39 +85,6 @@ public final class ProducerBuilder {
   /** The stable name of the producer. */
   public String source() {
     return source;
-  }
-
-  /**
-   * The registries for the producer's metrics and observations: those of its {@code Bowline}.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public Telemetry telemetry() {
-    return broker.telemetry();
-  }
-
-  /**
-   * The producer's connection.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  @SuppressWarnings("exports")
-  public Connected broker() {
-    return broker;
-  }
-
-  /**
-   * Asks the broker for the number of lanes of a topic, and waits for its answer. Thread-safe.
-   *
-   * @throws io.bowline.transport.TransportException if the broker does not know the topic, or does
-   *     not answer
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public int lanesOf(String topic) {
-    return broker.transport().countLanes(topic);
   }
 
   /**
@@ -269,54 +237,6 @@ public final class ProducerBuilder {
     return this;
   }
 
-  /**
-   * Whether an interceptor was added.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public boolean intercepts() {
-    return !interceptors.all().isEmpty();
-  }
-
-  /**
-   * Whether {@link #orderPerLane} was called.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public boolean ordersLanes() {
-    return orderPerLane;
-  }
-
-  /**
-   * Leaves it to the caller to report failed sends.
-   *
-   * @hidden for dead letters and replays, which keep their originals
-   */
-  @Internal
-  public ProducerBuilder withoutFailureLog() {
-    this.logsFailures = false;
-    return this;
-  }
-
-  /**
-   * The names of the settings that were made here, and that {@link #openForRelay} does not apply.
-   *
-   * @hidden for the outbox relay
-   */
-  @Internal
-  public Set<String> settingsIgnoredByRelay(boolean outboxAssignsKeyNumbers) {
-    Set<String> names = new TreeSet<>(settingsThatRelaysIgnore);
-    if (order != Order.STRICT) {
-      names.add("order");
-    }
-    if (sequences != null && outboxAssignsKeyNumbers) {
-      names.add("keySequences");
-    }
-    return names;
-  }
-
   private static Duration requireValidInterval(String errorPrefix, Duration interval) {
     if (interval.compareTo(MIN_PROGRESS_REPORT_INTERVAL) < 0
         || interval.compareTo(MAX_PROGRESS_REPORT_INTERVAL) > 0) {
@@ -351,6 +271,10 @@ public final class ProducerBuilder {
    *     timeout
    */
   public ReliableProducer open() {
+    return openProducer(true);
+  }
+
+  private ReliableProducer openProducer(boolean logsFailures) {
     Duration confirmTimeout = broker.config().confirmTimeout();
     // The default deadline must allow for two attempts that time out, and the wait between
     // them.
@@ -382,29 +306,6 @@ public final class ProducerBuilder {
     return producer;
   }
 
-  /**
-   * Opens a producer that keeps the order of each key and never gives a message up. This builder
-   * does not change, and its {@code Bowline} leaves the closing to the relay.
-   *
-   * @param outboxAssignsKeyNumbers whether the outbox has numbered the messages of each key
-   * @hidden for the outbox relay
-   */
-  @Internal
-  @SuppressWarnings("exports")
-  public RelayProducer openForRelay(Retry relayRetry, boolean outboxAssignsKeyNumbers) {
-    return openEngine(
-        commonSettings()
-            .retry(relayRetry)
-            .deadline(NO_DEADLINE)
-            .deadlineSetByUser(true)
-            .order(Order.STRICT)
-            .sequences(outboxAssignsKeyNumbers ? null : sequences)
-            .messagesComeNumbered(outboxAssignsKeyNumbers)
-            .belongsToRelay(true)
-            .logsFailures(false)
-            .build());
-  }
-
   /** The settings that apply to the producer of a relay as to any other. */
   private ProducerSettings.Builder commonSettings() {
     return new ProducerSettings.Builder(source, ids)
@@ -419,5 +320,70 @@ public final class ProducerBuilder {
   private SendEngine openEngine(ProducerSettings settings) {
     ProducerInstance instance = ProducerInstance.begin(source, epochStore, broker.machine());
     return new SendEngine(broker, settings, instance, interceptors);
+  }
+
+  /**
+   * Not for users.
+   *
+   * @hidden
+   */
+  @Internal
+  @Override
+  protected ProducerInternals internals() {
+    return new Hidden();
+  }
+
+  private final class Hidden implements ProducerInternals {
+    @Override
+    public String source() {
+      return source;
+    }
+
+    @Override
+    public Connected broker() {
+      return broker;
+    }
+
+    @Override
+    public boolean intercepts() {
+      return !interceptors.all().isEmpty();
+    }
+
+    @Override
+    public boolean ordersLanes() {
+      return orderPerLane;
+    }
+
+    @Override
+    public Set<String> settingsIgnoredByRelay(boolean outboxAssignsKeyNumbers) {
+      Set<String> names = new TreeSet<>(settingsThatRelaysIgnore);
+      if (order != Order.STRICT) {
+        names.add("order");
+      }
+      if (sequences != null && outboxAssignsKeyNumbers) {
+        names.add("keySequences");
+      }
+      return names;
+    }
+
+    @Override
+    public ReliableProducer openWithoutFailureLog() {
+      return openProducer(false);
+    }
+
+    @Override
+    public RelayProducer openForRelay(Retry relayRetry, boolean outboxAssignsKeyNumbers) {
+      return openEngine(
+          commonSettings()
+              .retry(relayRetry)
+              .deadline(NO_DEADLINE)
+              .deadlineSetByUser(true)
+              .order(Order.STRICT)
+              .sequences(outboxAssignsKeyNumbers ? null : sequences)
+              .messagesComeNumbered(outboxAssignsKeyNumbers)
+              .belongsToRelay(true)
+              .logsFailures(false)
+              .build());
+    }
   }
 }

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
@@ -81,8 +82,10 @@ final class RelayLogTest {
   }
 
   private OutboxRelay start(OutboxStore store) {
-    OutboxRelay relay =
-        OutboxRelay.of(store, new ProducerBuilder(broker.connected(), "shop")).label(LABEL).start();
+    OutboxRelayBuilder builder =
+        OutboxRelay.of(store, new ProducerBuilder(broker.connected(), "shop"));
+    Internals.of(builder).setLabel(LABEL);
+    OutboxRelay relay = builder.start();
     relays.add(relay);
     return relay;
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
+import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -53,7 +54,8 @@ final class FailedSendLogTest {
   @Test
   void neitherAConfirmNorTheFailureOfACopyIsLogged() throws InterruptedException {
     sendAndAnswer(builder.open(), Sent::confirm);
-    sendAndAnswer(builder.withoutFailureLog().open(), sent -> sent.fail(Verdict.REFUSED));
+    sendAndAnswer(
+        Internals.of(builder).openWithoutFailureLog(), sent -> sent.fail(Verdict.REFUSED));
     assertEquals(List.of(), log.with(topic));
   }
 

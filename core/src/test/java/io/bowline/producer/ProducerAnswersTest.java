@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.Internals;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Message;
@@ -351,7 +352,7 @@ class ProducerAnswersTest {
   @Test
   void theRestOfAFailedRunIsRejectedAndNeverSent() {
     fixture.broker.refusesInOrder();
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(4);
     IntFunction<CompletableFuture<Receipt>> send =
         i -> {
@@ -374,7 +375,7 @@ class ProducerAnswersTest {
 
   @Test
   void aMessageThatWaitsInARunIsRejectedWhenAnEarlierOneFails() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
     var _ = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
@@ -387,7 +388,7 @@ class ProducerAnswersTest {
 
   @Test
   void theRestOfARunIsNotSentIfItsFirstMessageWasNotAdmitted() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
     fixture.broker.lookup(_ -> {
@@ -400,7 +401,7 @@ class ProducerAnswersTest {
 
   @Test
   void aRelayLearnsTheLastFailureOfALaneUntilTheNextConfirm() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     var _ = relay.send(new NumberedMessage(Message.to("one").id("1").text("-"), 0, false, null));
     next("-").fail(Verdict.UNKNOWN);
     fixture.machine.pass(BACK_OFF);

@@ -10,6 +10,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.Internals;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
@@ -435,7 +436,7 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatTakesOverKeysMovesBeforeItSendsThem() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     relay(relay, "a").join();
     grow(2, 4, DONE);
     relay.lookUpLanesAgain();
@@ -445,7 +446,7 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatTakesOverKeysAndCannotMoveSendsNothingToTheOldLanes() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     relay(relay, "a").join();
     grow(2, 4, MOVING);
     refuseFences();
@@ -456,7 +457,7 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatHasMovedWritesFencesAgainForTheKeysThatItTakesOver() {
-    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
     grow(2, 4, MOVING);
     relay(relay, "a").join();
     relay.lookUpLanesAgain();

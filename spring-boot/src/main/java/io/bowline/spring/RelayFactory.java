@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.engine.Internals;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
@@ -41,7 +42,8 @@ record RelayFactory(
                       outbox,
                       producerProperties.applyToSenderOrRelay(broker.producer(source), sentLogs)));
           meters.ifUnique(builder::metrics);
-          return builder.label(label);
+          Internals.of(builder).setLabel(label);
+          return builder;
         },
         requireTables,
         new OutboxBacklogMonitor(

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.TagFilteringConsumer;
+import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
@@ -141,7 +142,8 @@ final class TesterIdleWaiter {
     }
     for (String name : beans.getBeanNamesForType(Bowline.class)) {
       ReliableProducer closed =
-          beans.getBean(name, Bowline.class).producer("tester").withoutFailureLog().open();
+          Internals.of(beans.getBean(name, Bowline.class).producer("tester"))
+              .openWithoutFailureLog();
       closed.close();
       long before = recording.endedSendCount();
       closed.send(Message.to("tester")).exceptionally(_ -> null).join();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.Bowline;
+import io.bowline.engine.Internals;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Watermark;
 import io.bowline.outbox.OutboxRelay;
@@ -201,6 +202,6 @@ final class AdvisedPropertiesTest {
   }
 
   private static boolean acceptsChange(ApplicationContext context) {
-    return context.getBean(Bowline.class).producer("any").broker().state().acceptsChange();
+    return Internals.of(context.getBean(Bowline.class)).state().acceptsChange();
   }
 }

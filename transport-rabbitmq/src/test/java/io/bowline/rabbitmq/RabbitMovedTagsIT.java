@@ -11,6 +11,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.Internals;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -205,7 +206,9 @@ final class RabbitMovedTagsIT {
   }
 
   private ConsumerBuilder group() {
-    return bowline.consumer(topic, "g").orderAsReceived();
+    ConsumerBuilder builder = bowline.consumer(topic, "g");
+    Internals.of(builder).orderAsReceived();
+    return builder;
   }
 
   /** A last message shows that all before it were handled or skipped. */

@@ -10,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.AMQP;
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.Internals;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -363,13 +365,12 @@ final class RabbitNamedQueuesIT {
 
   private ReliableConsumer rejecting(Bowline bowline, Consumer<Received> seen) {
     bowline.admin().useQueue(queue, "g", queue);
-    return bowline
-        .consumer(queue, "g")
-        .rejectOn(_ -> true)
-        .start(message -> {
-          seen.accept(message);
-          throw new Unprocessable("never");
-        });
+    ConsumerBuilder builder = bowline.consumer(queue, "g");
+    Internals.of(builder).rejectOn(_ -> true);
+    return builder.start(message -> {
+      seen.accept(message);
+      throw new Unprocessable("never");
+    });
   }
 
   @Test
@@ -438,16 +439,15 @@ final class RabbitNamedQueuesIT {
 
     try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().useQueue(queue, "g", queue);
-      bowline
-          .consumer(queue, "g")
-          .orderAsReceived()
-          .rejectOn(_ -> true)
-          .start(message -> {
-            called.add(message.text());
-            if (message.text().equals("bad")) {
-              throw new Unprocessable("never");
-            }
-          });
+      ConsumerBuilder builder = bowline.consumer(queue, "g");
+      Internals.of(builder).orderAsReceived();
+      Internals.of(builder).rejectOn(_ -> true);
+      builder.start(message -> {
+        called.add(message.text());
+        if (message.text().equals("bad")) {
+          throw new Unprocessable("never");
+        }
+      });
       Patience.until("the queue has moved on", () -> called.contains("last"), () -> called);
     }
 

@@ -3,6 +3,7 @@ package io.bowline.cli.move;
 
 import io.bowline.Bowline;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Internals;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.GroupStarting;
@@ -27,7 +28,7 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
   static final String MOVE_PRODUCER_SOURCE = "bowline.move";
 
   static BrokerMoveEndpoint of(Bowline bowline) {
-    Connected connected = bowline.producer(MOVE_PRODUCER_SOURCE).broker();
+    Connected connected = Internals.of(bowline);
     BrokerIdentity identity =
         BrokerIdentity.fetchFrom(connected)
             .orElseThrow(() ->

@@ -11,6 +11,7 @@ import io.bowline.cli.prove.service.ProofStores;
 import io.bowline.cli.prove.service.ProofWorkload;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Unreachable;
+import io.bowline.engine.Internals;
 import io.bowline.transport.TopicDeleting;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
@@ -128,7 +129,7 @@ final class ProofEnvironment implements AutoCloseable {
   }
 
   private static Transport transportOf(Bowline bowline) {
-    return bowline.producer("prove").broker().transport();
+    return Internals.of(bowline).transport();
   }
 
   private void createTopics(Bowline bowline) {

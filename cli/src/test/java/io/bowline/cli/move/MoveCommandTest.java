@@ -12,6 +12,7 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.Internals;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -440,7 +441,7 @@ final class MoveCommandTest {
     awaitHandled("1");
 
     IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
-    old.producer("any").broker().config().events().restored("consuming");
+    Internals.of(old).config().events().restored("consuming");
 
     Patience.until(
         "the consumer waits",
@@ -820,7 +821,7 @@ final class MoveCommandTest {
     awaitSent();
 
     IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
-    running.producer("any").broker().config().events().restored("consuming");
+    Internals.of(running).config().events().restored("consuming");
 
     Patience.until(
         "both wait",

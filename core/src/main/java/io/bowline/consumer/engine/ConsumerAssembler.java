@@ -58,6 +58,7 @@ import io.bowline.consumer.engine.settings.ConsumerSettings.InvocationSettings;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.Internals;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
@@ -722,7 +723,9 @@ public final class ConsumerAssembler {
             broker.state().letterRecords());
     DeadLetterSender sender =
         new DeadLetterSender(
-            topic, new ProducerBuilder(broker, source).withoutFailureLog().open(), senderSettings);
+            topic,
+            Internals.of(new ProducerBuilder(broker, source)).openWithoutFailureLog(),
+            senderSettings);
     cleanupActions.push(sender::close);
     return sender;
   }

@@ -258,7 +258,7 @@ public final class RelayEngine implements AutoCloseable {
     return new RelayDestinationRegistry(
         topic -> {
           brokerChangeHold.requireTopicOnThisBroker(topic);
-          int count = settings.producer().lanesOf(topic);
+          int count = transport.countLanes(topic);
           transport.prepareWithdrawableSends(topic, count);
           return count;
         },

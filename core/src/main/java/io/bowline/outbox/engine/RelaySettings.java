@@ -2,7 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.OutboxStore;
-import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.retry.Retry;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public record RelaySettings(
     OutboxStore store,
     String label,
-    ProducerBuilder producer,
+    ProducerInternals producer,
     Duration leaseDuration,
     int laneThreadCount,
     Duration degradedAfterAge,

@@ -2,6 +2,7 @@
 package io.bowline.repair.engine;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Internals;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
 import io.bowline.message.Message;
@@ -134,7 +135,7 @@ public final class Resender {
 
   /** The connection behind some producers. */
   public static Connected brokerOf(Function<String, ProducerBuilder> producerOfSource) {
-    return producerOfSource.apply("bowline.repair").broker();
+    return Internals.of(producerOfSource.apply("bowline.repair")).broker();
   }
 
   private void sendUnkeptLetters() {

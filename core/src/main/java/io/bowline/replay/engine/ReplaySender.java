@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
@@ -56,10 +57,8 @@ final class ReplaySender implements AutoCloseable {
   }
 
   private ReliableProducer openProducer(String group) {
-    return new ProducerBuilder(broker, TopicSpec.replayGroup(group))
-        .withoutFailureLog()
-        .window(10_000, 1L << 30)
-        .open();
+    ProducerBuilder builder = new ProducerBuilder(broker, TopicSpec.replayGroup(group));
+    return Internals.of(builder.window(10_000, 1L << 30)).openWithoutFailureLog();
   }
 
   private ReliableProducer getOrOpenProducer(String group) {

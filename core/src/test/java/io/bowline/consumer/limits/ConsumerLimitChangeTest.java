@@ -10,6 +10,7 @@ import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
+import io.bowline.engine.Internals;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;
@@ -65,7 +66,8 @@ final class ConsumerLimitChangeTest {
       case ASYNCHRONOUS -> builder.startAsync(_ -> openCall());
       case BATCHES -> builder.startBatchesAcrossKeys(2, _ -> openCall().get());
       case SHARED_TRANSACTIONS ->
-          builder.startSharingTransactions(2, _ -> openCall().get(), IllegalStateException::new);
+          Internals.of(builder)
+              .startSharingTransactions(2, _ -> openCall().get(), IllegalStateException::new);
       case BULKHEADS -> builder.start(FakeDatabase.routed(_ -> openCall().get(), _ -> "one", 3));
     };
   }
@@ -132,11 +134,8 @@ final class ConsumerLimitChangeTest {
 
   @Test
   void aRefusedValueLeavesTheOldLimits() throws InterruptedException {
-    fixture
-        .builder
-        .concurrency(4)
-        .rateLimit(7)
-        .concurrencySharedBy(new SharedConcurrency(4, () -> 0));
+    Internals.of(fixture.builder.concurrency(4).rateLimit(7))
+        .shareConcurrency(new SharedConcurrency(4, () -> 0));
     fixture.start();
     ReliableConsumer consumer = fixture.consumer();
     assertThrows(IllegalArgumentException.class, () -> consumer.setConcurrency(0));

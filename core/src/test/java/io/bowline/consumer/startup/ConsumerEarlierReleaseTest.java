@@ -10,6 +10,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
 import io.bowline.consumer.engine.framework.ServiceDescription;
+import io.bowline.engine.Internals;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
@@ -70,9 +71,10 @@ final class ConsumerEarlierReleaseTest {
     ConsumerBuilder builder =
         new ConsumerBuilder(broker.connected().machine(time.machine()), TOPIC, group);
     boolean usesStores = HandlerStores.of(handler).isInbox();
-    builder.withinService(
-        new ServiceDescription(
-            (name, _) -> name.equals(group), new UnusedRetryStore(), usesStores, false, null));
+    Internals.of(builder)
+        .describeService(
+            new ServiceDescription(
+                (name, _) -> name.equals(group), new UnusedRetryStore(), usesStores, false, null));
     consumers.add(builder.start(handler));
   }
 

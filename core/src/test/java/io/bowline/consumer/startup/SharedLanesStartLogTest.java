@@ -13,6 +13,7 @@ import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.ServiceDescription;
+import io.bowline.engine.Internals;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
@@ -59,7 +60,9 @@ final class SharedLanesStartLogTest {
   @Test
   void aConsumerThatCanHaveNoStoreGetsNoWarning() {
     assertFalse(logOfStart(sharing(), new FakeDatabase().versionGuard(_ -> {})).contains(WARNING));
-    assertNoWarning(sharing().orderAsReceived());
+    ConsumerBuilder ported = sharing();
+    Internals.of(ported).orderAsReceived();
+    assertNoWarning(ported);
     assertNoWarning(sharingInService(null, false));
     assertNoWarning(sharingInService(new InMemoryRetryStore(), true));
     assertTrue(logOfStart(sharingInService(new InMemoryRetryStore(), false)).contains(WARNING));
@@ -67,8 +70,11 @@ final class SharedLanesStartLogTest {
 
   private static ConsumerBuilder sharingInService(
       @Nullable RetryStore store, boolean hasVersionGuard) {
-    return sharing()
-        .withinService(new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
+    ConsumerBuilder builder = sharing();
+    Internals.of(builder)
+        .describeService(
+            new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
+    return builder;
   }
 
   @Test

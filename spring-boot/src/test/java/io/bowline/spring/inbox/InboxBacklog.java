@@ -2,7 +2,9 @@
 package io.bowline.spring.inbox;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.Internals;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Message;
@@ -70,13 +72,9 @@ public final class InboxBacklog implements AutoCloseable {
     roundTripsBetweenCallsAhead = database.equals("MariaDB") ? 2 : 1;
     bowline.admin().ensure(TopicSpec.of(TOPIC).lanes(2).groups(GROUP).deadLetters("dead"));
     producer = bowline.producer("shop").open();
-    consumer =
-        bowline
-            .consumer(TOPIC, GROUP)
-            .concurrency(1)
-            .backoff(Duration.ofMillis(1), Duration.ofMillis(1))
-            .deadLetters("dead")
-            .start(inbox.handler(this::handle));
+    ConsumerBuilder builder = bowline.consumer(TOPIC, GROUP).concurrency(1).deadLetters("dead");
+    Internals.of(builder).setBackoff(Duration.ofMillis(1), Duration.ofMillis(1));
+    consumer = builder.start(inbox.handler(this::handle));
   }
 
   /** The address of an empty schema, with counted sockets. */

@@ -6,6 +6,7 @@ import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
+import io.bowline.engine.Internals;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
@@ -135,7 +136,8 @@ public final class OutOfTurnResender {
     }
     if (producer == null) {
       producer =
-          new ProducerBuilder(broker, TopicSpec.replayGroup(group)).withoutFailureLog().open();
+          Internals.of(new ProducerBuilder(broker, TopicSpec.replayGroup(group)))
+              .openWithoutFailureLog();
     }
     return producer;
   }

@@ -7,7 +7,7 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
-import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.producer.engine.send.KeyPipelinePosition;
@@ -32,11 +32,11 @@ public final class OutboxRowSender {
 
   public OutboxRowSender(
       OutboxStore store,
-      ProducerBuilder builder,
+      ProducerInternals builder,
       RelayProducer producer,
       SentLaneNumberRecorder laneNumberRecorder) {
     this.producer = producer;
-    this.observations = new RelayObservations(builder.telemetry());
+    this.observations = new RelayObservations(builder.broker().telemetry());
     this.laneNumberRecorder = laneNumberRecorder;
     this.source = builder.source();
     this.hasKeySequences = store.numbered();

@@ -4,6 +4,7 @@ package io.bowline.outbox.engine.lane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.bowline.engine.Internals;
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.sending.OutboxRowSender;
 import io.bowline.outbox.engine.sending.StartedRowSend;
@@ -25,7 +26,7 @@ final class OutboxRowSenderTest {
   void allRowsOfABatchFailIfTheProducerThrows() {
     relay.outbox.append("a1", "a2");
     relay.renew();
-    ProducerBuilder builder = new ProducerBuilder(relay.broker.connected(), "trades");
+    var builder = Internals.of(new ProducerBuilder(relay.broker.connected(), "trades"));
     OutboxRowSender sender =
         new OutboxRowSender(
             relay.outbox,
@@ -42,7 +43,7 @@ final class OutboxRowSenderTest {
 
   @Test
   void rowsOfAKeyAreNotSentTogetherIfOneCouldOvertakeARefusedOne() {
-    ProducerBuilder builder = new ProducerBuilder(new ScriptedTransport().connected(), "trades");
+    var builder = Internals.of(new ProducerBuilder(new ScriptedTransport().connected(), "trades"));
     RelayProducer producer = builder.openForRelay(Retry.forever(), false);
     try {
       var numbers = new SentLaneNumberRecorder("shop", relay.outbox, () -> 0);

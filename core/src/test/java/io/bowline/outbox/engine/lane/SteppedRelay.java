@@ -3,6 +3,7 @@ package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.Internals;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.message.Message;
 import io.bowline.move.engine.RelayBrokerChangeHold;
@@ -80,7 +81,7 @@ public final class SteppedRelay implements AutoCloseable {
   SteppedRelay(boolean numbered) {
     outbox.numbered = numbered;
     Connected connected = broker.connected(Await.limit());
-    ProducerBuilder builder = new ProducerBuilder(connected, "trades");
+    var builder = Internals.of(new ProducerBuilder(connected, "trades"));
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
     hold =
@@ -90,7 +91,7 @@ public final class SteppedRelay implements AutoCloseable {
     OutboxRowSender sender = new OutboxRowSender(outbox, builder, producer, numbers);
     destinations =
         new RelayDestinationRegistry(
-            builder::lanesOf,
+            connected.transport()::countLanes,
             retry,
             new SplittableRandom(1),
             handOvers::add,

@@ -9,6 +9,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
+import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.store.UnreadableTable;
@@ -369,14 +370,14 @@ public record ListenerConsumerStarter(
             ConsumerBuilder builder = broker.consumer(topic, declared.group());
             settings.applyTo(builder, isNew);
             if (startContext.hasTester) {
-              builder.countEveryFailure();
+              Internals.of(builder).countEveryFailure();
             }
             concurrency.ifPresent(builder::concurrency);
-            shared.ifPresent(builder::concurrencySharedBy);
+            shared.ifPresent(Internals.of(builder)::shareConcurrency);
             if (declared.topics().isPattern()) {
               BrokerAdmin admin = broker.admin();
-              builder.leaveOutCopies(
-                  message -> declared.topics().isLetterOfOwnTopic(message, admin));
+              Internals.of(builder)
+                  .leaveOutCopies(message -> declared.topics().isLetterOfOwnTopic(message, admin));
             }
             applyStoresAndCustomizers(builder, listener);
             limits.applyTo(builder);
@@ -434,13 +435,15 @@ public record ListenerConsumerStarter(
     BowlineListener annotation = listener.resolvedAnnotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
-    builder.withinService(
-        new ServiceDescription(
-            startContext::hasGroup,
-            findRetryStore(),
-            startContext.usesStores,
-            listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class)),
-            startContext.testStores.replacements()));
+    Internals.of(builder)
+        .describeService(
+            new ServiceDescription(
+                startContext::hasGroup,
+                findRetryStore(),
+                startContext.usesStores,
+                listener.methods().stream()
+                    .anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class)),
+                startContext.testStores.replacements()));
   }
 
   private @Nullable RetryStore findRetryStore() {

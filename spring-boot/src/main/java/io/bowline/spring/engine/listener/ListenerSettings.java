@@ -3,6 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.engine.Internals;
 import io.bowline.retry.Retry;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.access.SpringProject;
@@ -315,7 +316,7 @@ public final class ListenerSettings {
           .ifPresent(from ->
               applyStartPosition(builder, topicAppearedAfterStart ? "oldest" : from.strip()));
       if (perListenerProperties == null || perListenerProperties.from() == null) {
-        builder.startPositionIsDefault();
+        Internals.of(builder).markStartPositionAsDefault();
       }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
@@ -349,7 +350,7 @@ public final class ListenerSettings {
           "a retry store lets keys pass each other, and bowline.ported keeps the order of lanes:"
               + " set order-per-lane=false");
     } else {
-      builder.orderAsReceived();
+      Internals.of(builder).orderAsReceived();
     }
   }
 
@@ -380,7 +381,7 @@ public final class ListenerSettings {
   private void applyFailureHandling(ConsumerBuilder builder) {
     deadLetters().ifPresent(builder::deadLetters);
     resolveSetting(one -> one.retry().attempts()).map(Retry::attempts).ifPresent(builder::retry);
-    builder.backoff(firstBackoff(), longestBackoff());
+    Internals.of(builder).setBackoff(firstBackoff(), longestBackoff());
     resolveExceptionClasses(one -> one.fatal()).forEach(type -> builder.fatal(type));
     resolveExceptionClasses(one -> one.retryable()).forEach(type -> builder.retryable(type));
     if (parksKeys()) {

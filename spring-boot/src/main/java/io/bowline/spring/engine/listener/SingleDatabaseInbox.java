@@ -5,6 +5,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.Internals;
 
 /**
  * The inbox of a listener in the service's only database, as the handlers that call the listener.
@@ -23,8 +24,9 @@ public record SingleDatabaseInbox(
   @Override
   public ReliableConsumer startConsumer(ConsumerBuilder builder) {
     if (listener.settings().sharesTransactions()) {
-      return builder.startSharingTransactions(
-          messagesPerTransaction, batchHandler, listener::transactionSharingError);
+      return Internals.of(builder)
+          .startSharingTransactions(
+              messagesPerTransaction, batchHandler, listener::transactionSharingError);
     }
     return listener.takesBatches()
         ? listener.startBatchConsumer(builder, batchHandler)

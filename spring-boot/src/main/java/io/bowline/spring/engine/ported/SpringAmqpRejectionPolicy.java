@@ -4,6 +4,7 @@ package io.bowline.spring.engine.ported;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.CauseChain;
+import io.bowline.engine.Internals;
 import io.bowline.message.Undecodable;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,13 +33,14 @@ public final class SpringAmqpRejectionPolicy {
     if (!attemptsLimited) { // Spring's retries come before its container sees the exception
       REJECTING_EXCEPTIONS.forEach(type -> builder.fatal(type));
     }
-    builder.rejectOn(failure ->
-        failure instanceof Unprocessable
-            || failure instanceof Undecodable
-            || hasCauseOfType(failure, REJECTING_EXCEPTIONS)
-            || hasCauseOfType(failure, CONVERSION_EXCEPTIONS)
-            || hasCauseOfType(failure, fatal)
-            || (attemptsLimited && !hasCauseOfType(failure, REQUEUING_EXCEPTIONS)));
+    Internals.of(builder)
+        .rejectOn(failure ->
+            failure instanceof Unprocessable
+                || failure instanceof Undecodable
+                || hasCauseOfType(failure, REJECTING_EXCEPTIONS)
+                || hasCauseOfType(failure, CONVERSION_EXCEPTIONS)
+                || hasCauseOfType(failure, fatal)
+                || (attemptsLimited && !hasCauseOfType(failure, REQUEUING_EXCEPTIONS)));
   }
 
   private static boolean hasCauseOfType(Throwable failure, List<Class<? extends Throwable>> types) {

@@ -13,6 +13,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.Internals;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.jdbc.JdbcInbox;
@@ -309,14 +310,14 @@ final class RecordedLettersIT {
           }
         };
     AtomicInteger calls = new AtomicInteger();
-    member()
-        .backoff(SOON, SOON)
-        .start(
-            open(JdbcInbox.in(unreliable, group))
-                .handler((_, _) -> {
-                  isAway.set(calls.incrementAndGet() == 1);
-                  throw new Unprocessable("no account");
-                }));
+    ConsumerBuilder builder = member();
+    Internals.of(builder).setBackoff(SOON, SOON);
+    builder.start(
+        open(JdbcInbox.in(unreliable, group))
+            .handler((_, _) -> {
+              isAway.set(calls.incrementAndGet() == 1);
+              throw new Unprocessable("no account");
+            }));
     producer.send(order("a", "bad")).join();
 
     Patience.until("the record was tried often", () -> refusals.get() > 10);
@@ -347,7 +348,6 @@ final class RecordedLettersIT {
   void aLetterFromARetryStoreIsRecorded() {
     member()
         .retry(Retry.attempts(3).backoff(SOON, SOON))
-        .countEveryFailure()
         .retryStore(JdbcRetryStore.in(database), Duration.ZERO)
         .start(
             inbox()

@@ -18,6 +18,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.Internals;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.FickleSource;
 import io.bowline.jdbc.InboxHandler;
@@ -455,7 +456,9 @@ final class JdbcVersionGuardTest {
   @Test
   void aGuardMayFollowTheFilterOfATopicPattern() throws SQLException {
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
-      consumer(bowline).leaveOutCopies(_ -> false).start(guard().open().handler(fixture::apply));
+      ConsumerBuilder builder = consumer(bowline);
+      Internals.of(builder).leaveOutCopies(_ -> false);
+      builder.start(guard().open().handler(fixture::apply));
       bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
       InMemoryBroker memory = InMemoryBroker.named(broker);
       Patience.until("it is acknowledged", () -> memory.unaccepted(fixture.topic, "billing") == 0);

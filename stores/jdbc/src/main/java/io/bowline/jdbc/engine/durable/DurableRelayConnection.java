@@ -2,9 +2,11 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.Bowline;
+import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRelayBuilder;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -49,7 +51,9 @@ public final class DurableRelayConnection implements AutoCloseable {
       connected.close();
       throw new IllegalStateException("Durable producer " + source + " is closed");
     }
-    return OutboxRelay.of(outbox, connected.producer(source)).leastPause(MIN_RELAY_PAUSE).start();
+    OutboxRelayBuilder builder = OutboxRelay.of(outbox, connected.producer(source));
+    Internals.of(builder).setMinPollPause(MIN_RELAY_PAUSE);
+    return builder.start();
   }
 
   public Optional<OutboxRelay> relay() {
