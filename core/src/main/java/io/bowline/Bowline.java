@@ -348,6 +348,7 @@ public final class Bowline extends HasInternals<Connected> implements AutoClosea
     }
     all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::closeLoggingFailure);
     closeConcurrently(all.stream().filter(one -> !(one instanceof ReliableConsumer)).toList());
+    broker.state().checkThreads().close();
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
   }

@@ -792,7 +792,7 @@ public final class ConsumerBuilder extends HasInternals<ConsumerInternals> {
     replaceStoresOfRealBrokerInTest();
     ConsumerSettings settings = buildSettings(handlerStores);
     HandlerCompatibilityCheck compatibility = new HandlerCompatibilityCheck(broker, settings);
-    EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
+    EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(broker, settings);
     RenamedGroupCheck renaming = new RenamedGroupCheck(broker, settings, isStartChosen);
     GroupRegistration registration = new GroupRegistration(broker, settings);
     CompletableFuture<Void> ended = new CompletableFuture<>();

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -34,6 +35,9 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
 
   /** The groups whose stored retries were counted. */
   public final List<String> countedGroups = new CopyOnWriteArrayList<>();
+
+  /** A count of stored retries waits for this. */
+  public volatile CompletableFuture<Void> countAnswer = CompletableFuture.completedFuture(null);
 
   private final Map<GroupOrOutbox, TopicBrokerPlacement> placements = new ConcurrentHashMap<>();
 
@@ -127,6 +131,7 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
   @Override
   public long countStoredRetries(String topic, String group) {
     countedGroups.add(group);
+    countAnswer.join();
     return 3;
   }
 }

@@ -29,6 +29,7 @@ public final class BrokerState implements BrokerEvents {
 
   private final MemoryBudget memoryBudget = new MemoryBudget();
   private final LocalLetterRecords letterRecords = new LocalLetterRecords();
+  private final GroupCheckThreads checkThreads = new GroupCheckThreads();
   private final Clock clock;
   private final BrokerEvents downstreamListener;
   private final ReentrantLock lock = new ReentrantLock();
@@ -231,5 +232,10 @@ public final class BrokerState implements BrokerEvents {
   /** The records of dead letters that the consumers of this connection keep. */
   public LocalLetterRecords letterRecords() {
     return letterRecords;
+  }
+
+  /** The threads on which the consumers of this connection check their groups. */
+  public GroupCheckThreads checkThreads() {
+    return checkThreads;
   }
 }

@@ -18,12 +18,15 @@ import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,6 +36,7 @@ final class ConsumerEarlierReleaseTest {
 
   private final ScriptedTransport broker = new ScriptedTransport().topic(TOPIC, 1).identified();
   private final TimeSkipper time = new TimeSkipper();
+  private final Connected connection = broker.connected().machine(time.machine());
   private final FakeDatabase database = new FakeDatabase();
   private final LoggedLines warnings = new LoggedLines("io.bowline.warnings");
   private final List<ReliableConsumer> consumers = new ArrayList<>();
@@ -68,8 +72,7 @@ final class ConsumerEarlierReleaseTest {
 
   /** Starts the only group of a service. It uses stores if its handler has an inbox. */
   private void startService(String group, Handler handler) {
-    ConsumerBuilder builder =
-        new ConsumerBuilder(broker.connected().machine(time.machine()), TOPIC, group);
+    ConsumerBuilder builder = new ConsumerBuilder(connection, TOPIC, group);
     boolean usesStores = HandlerStores.of(handler).isInbox();
     Internals.of(builder)
         .describeService(
@@ -95,5 +98,23 @@ final class ConsumerEarlierReleaseTest {
     time.runTasksDelayedBy(Duration.ofMinutes(minutes));
 
     awaitWarning("Group mailing of subscriptions has 3 messages in the retry store");
+  }
+
+  @Test
+  void aHangingDatabaseDelaysNoCheckOfAnotherConnection() {
+    FakeDatabase hanging = new FakeDatabase();
+    CompletableFuture<Void> answer = new CompletableFuture<>();
+    hanging.countAnswer = answer;
+    try {
+      consumers.add(
+          new ConsumerBuilder(broker.connected(), TOPIC, "mailing").start(hanging.inbox(_ -> {})));
+      Await.until("the first check hangs", () -> !hanging.countedGroups.isEmpty());
+
+      startService("shipping", database.inbox(_ -> {}));
+
+      awaitWarning("Group shipping of subscriptions has 3 messages in the retry store");
+    } finally {
+      answer.complete(null);
+    }
   }
 }

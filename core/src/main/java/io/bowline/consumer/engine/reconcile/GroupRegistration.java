@@ -2,7 +2,6 @@
 package io.bowline.consumer.engine.reconcile;
 
 import io.bowline.consumer.engine.settings.ConsumerSettings;
-import io.bowline.engine.Threads;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.inbox.engine.InboxLedger;
@@ -22,10 +21,7 @@ public final class GroupRegistration {
   /** The wait after a failure: 1 minute. */
   private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-  /** One thread, so that many consumers take one connection. */
-  private static final ScheduledExecutorService WRITER =
-      Threads.newTimer("bowline-group-record", 1, Duration.ofSeconds(1));
-
+  private final ScheduledExecutorService writer;
   private final ConsumerSettings settings;
   private final SteadyClock clock;
 
@@ -40,6 +36,7 @@ public final class GroupRegistration {
 
   /** Must be created before the consumer joins its group, and be followed by {@link #close}. */
   public GroupRegistration(Connected broker, ConsumerSettings settings) {
+    this.writer = broker.state().checkThreads().groupRecords();
     this.settings = settings;
     this.clock = broker.machine().newClock();
     Optional<GroupStarting> starting = broker.transport().capability(GroupStarting.class);
@@ -64,13 +61,13 @@ public final class GroupRegistration {
         .invocation()
         .handlerStores()
         .ledger()
-        .ifPresent(ledger -> WRITER.execute(() -> recordOrRetry(ledger)));
+        .ifPresent(ledger -> writer.execute(() -> recordOrRetry(ledger)));
   }
 
   private void recordOrRetry(InboxLedger ledger) {
     if (!closed && !tryRecordGroup(ledger)) {
       var _ =
-          WRITER.schedule(() -> recordOrRetry(ledger), RETRY_DELAY.toSeconds(), TimeUnit.SECONDS);
+          writer.schedule(() -> recordOrRetry(ledger), RETRY_DELAY.toSeconds(), TimeUnit.SECONDS);
     }
   }
 

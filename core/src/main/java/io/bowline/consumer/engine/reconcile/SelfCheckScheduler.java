@@ -6,7 +6,6 @@ import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Durations;
 import io.bowline.engine.StartAnswers;
-import io.bowline.engine.Threads;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.GapStore;
 import io.bowline.repair.engine.LogPositions;
@@ -26,11 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,22 +42,6 @@ public final class SelfCheckScheduler {
 
   /** A check is late after so many intervals, which is an hour by default. */
   private static final int INTERVALS_UNTIL_LATE = 6;
-
-  /** A step that takes longer gets a thread for itself: 5 seconds. */
-  private static final Duration LONG_STEP = Duration.ofSeconds(5);
-
-  /** The most checks at a time. Each takes a connection, and memory for its ids. */
-  private static final int MAX_THREADS = 4;
-
-  /** One thread for all short steps, so that the checks of many consumers take one connection. */
-  private static final ScheduledThreadPoolExecutor TIMER =
-      Threads.newTimer("bowline-reconcile", 1, Duration.ofSeconds(1));
-
-  private static final ScheduledExecutorService WATCHDOG =
-      Threads.newTimer("bowline-reconcile-watchdog", 1, Duration.ofSeconds(1));
-
-  /** Guarded by the class. */
-  private static int longSteps;
 
   private final Connected broker;
   private final SteadyClock clock;
@@ -113,7 +92,7 @@ public final class SelfCheckScheduler {
     return scheduler::close;
   }
 
-  private static Optional<SelfCheckSource> sourceOf(ConsumerSettings settings) {
+  static Optional<SelfCheckSource> sourceOf(ConsumerSettings settings) {
     return settings
         .invocation()
         .handlerStores()
@@ -140,22 +119,12 @@ public final class SelfCheckScheduler {
 
   private synchronized void scheduleStep(Duration delay) {
     if (!closed) {
-      nextStep = TIMER.schedule(this::runStep, delay.toMillis(), TimeUnit.MILLISECONDS);
+      nextStep = broker.state().checkThreads().scheduleReconciliation(this::runStep, delay);
     }
   }
 
   private void runStep() {
     Duration delay = pause;
-    CompletableFuture<Boolean> isLong = new CompletableFuture<>();
-    Future<?> watch =
-        WATCHDOG.schedule(
-            () -> {
-              if (isLong.complete(true)) {
-                countLongSteps(1);
-              }
-            },
-            LONG_STEP.toMillis(),
-            TimeUnit.MILLISECONDS);
     try {
       StartAnswers.shareAmongTasksOfThread(pause);
       delay = store.readStatus().map(this::runIfDueAndPublish).orElse(interval);
@@ -164,17 +133,8 @@ public final class SelfCheckScheduler {
         findings.logFailure(failure);
       }
     } finally {
-      watch.cancel(false);
-      if (!isLong.complete(false)) {
-        countLongSteps(-1);
-      }
       scheduleStep(delay);
     }
-  }
-
-  private static synchronized void countLongSteps(int change) {
-    longSteps += change;
-    TIMER.setCorePoolSize(Math.clamp(1L + longSteps, 1, MAX_THREADS));
   }
 
   /** Returns the pause before the next step. */

@@ -33,7 +33,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -66,10 +65,6 @@ public final class WatermarkCheck {
 
   private static final int MAX_BACKLOG_READ = 200;
   private static final Duration BACKLOG_READ_TIMEOUT = Duration.ofSeconds(15);
-
-  /** A few threads, since joining a group takes seconds. */
-  private static final ScheduledExecutorService TIMER =
-      Threads.newTimer("bowline-watermarks", 4, Duration.ofSeconds(1));
 
   private final Connected broker;
   private final SteadyClock clock;
@@ -136,11 +131,7 @@ public final class WatermarkCheck {
   public static Runnable start(Connected broker, ConsumerSettings settings, LaneEndProofs proofs) {
     GapStore store = settings.arrival().gaps().store();
     Duration interval =
-        settings
-            .invocation()
-            .handlerStores()
-            .ledger()
-            .flatMap(ledger -> ledger.capability(SelfCheckSource.class))
+        SelfCheckScheduler.sourceOf(settings)
             .map(SelfCheckSource::checkInterval)
             .orElse(Duration.ZERO);
     if (store == null
@@ -156,7 +147,8 @@ public final class WatermarkCheck {
                 MIN_PAUSE.toMillis(),
                 MAX_PAUSE.toMillis()));
     WatermarkCheck check = new WatermarkCheck(broker, settings, store, proofs, pause);
-    Future<?> checks = Threads.repeat(TIMER, pause, check::runLoggingFailure);
+    Future<?> checks =
+        Threads.repeat(broker.state().checkThreads().watermarks(), pause, check::runLoggingFailure);
     return () -> {
       check.closed = true;
       checks.cancel(false);

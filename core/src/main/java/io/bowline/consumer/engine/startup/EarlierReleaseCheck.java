@@ -5,8 +5,8 @@ import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Plural;
-import io.bowline.engine.Threads;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,17 +30,15 @@ public final class EarlierReleaseCheck {
   /** During a rolling deployment, instances of the earlier release still store messages. */
   private static final Duration END_OF_DEPLOYMENT = Duration.ofMinutes(10);
 
-  /** One thread, so that the checks of many consumers take one connection. */
-  private static final Executor READER =
-      Threads.newPool("bowline-release-check", 1, Duration.ofMillis(20));
-
+  private final Executor reader;
   private final ConsumerSettings settings;
   private final @Nullable ServiceDescription service;
   private final List<PlacementStore> databases;
   private volatile boolean closed;
 
   /** Must be followed by {@link #close}. */
-  public EarlierReleaseCheck(ConsumerSettings settings) {
+  public EarlierReleaseCheck(Connected broker, ConsumerSettings settings) {
+    this.reader = broker.state().checkThreads().releaseChecks();
     this.settings = settings;
     this.service = settings.service();
     this.databases =
@@ -88,7 +86,7 @@ public final class EarlierReleaseCheck {
   }
 
   private void readInBackground(Runnable check) {
-    READER.execute(() -> {
+    reader.execute(() -> {
       try {
         if (!closed) {
           check.run();
