@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
-import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.BufferedLane;
 import io.bowline.engine.Internal;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
@@ -83,34 +83,37 @@ public record BacklogView(
    */
   @Internal
   @SuppressWarnings("exports")
-  public static BacklogView joined(Backlog reported, Map<Integer, HeldLane> held, Instant now) {
+  public static BacklogView joined(Backlog reported, Map<Integer, BufferedLane> held, Instant now) {
     boolean leavesOut = reported.quality() == Quality.AT_LEAST;
-    int all = held.values().stream().mapToInt(HeldLane::messages).sum();
+    int all = held.values().stream().mapToInt(BufferedLane::messages).sum();
     Map<Integer, Lane> lanes = new TreeMap<>();
     reported
         .lanes()
         .forEach((lane, left) -> {
-          HeldLane ours = held.getOrDefault(lane, HeldLane.NOTHING);
+          BufferedLane ours = held.getOrDefault(lane, BufferedLane.NOTHING);
           long messages = leavesOut ? left + ours.messages() : left;
           lanes.put(lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
         });
-    held.forEach((lane, ours) -> lanes.computeIfAbsent(lane, _ -> laneFromHeldMessages(ours, now)));
+    held.forEach(
+        (lane, ours) -> lanes.computeIfAbsent(lane, _ -> laneFromBufferedMessages(ours, now)));
     return new BacklogView(
         OptionalLong.of(leavesOut ? reported.messages() + all : reported.messages()),
         lanes,
         reported.quality(),
-        reported.age().or(() -> oldestHeldAge(held, now)),
+        reported.age().or(() -> oldestBufferedAge(held, now)),
         all,
         Optional.of(now),
         "",
         reported.heldBack());
   }
 
-  private static Lane laneFromHeldMessages(HeldLane heldLane, Instant now) {
-    return new Lane(heldLane.messages(), Quality.AT_LEAST, heldLane.age(now), heldLane.messages());
+  private static Lane laneFromBufferedMessages(BufferedLane bufferedLane, Instant now) {
+    return new Lane(
+        bufferedLane.messages(), Quality.AT_LEAST, bufferedLane.age(now), bufferedLane.messages());
   }
 
-  private static Optional<Duration> oldestHeldAge(Map<Integer, HeldLane> held, Instant now) {
+  private static Optional<Duration> oldestBufferedAge(
+      Map<Integer, BufferedLane> held, Instant now) {
     return held.values().stream()
         .flatMap(lane -> lane.age(now).stream())
         .max(Comparator.naturalOrder());

@@ -100,19 +100,19 @@ public final class MemoryBudget {
      * Counts the memory that this quota's owner holds against the shared budget, until the quota is
      * closed.
      *
-     * @param heldBytes called by any thread; it must not wait, and may be slightly out of date
+     * @param bufferedBytes called by any thread; it must not wait, and may be slightly out of date
      */
-    public void trackUsage(LongSupplier heldBytes) {
-      trackUsage(heldBytes, 0);
+    public void trackUsage(LongSupplier bufferedBytes) {
+      trackUsage(bufferedBytes, 0);
     }
 
     /**
      * Counts this quota's memory against the budget. While busy, its owner needs {@code
      * overheadBytes} beyond its guaranteed minimum.
      */
-    public void trackUsage(LongSupplier heldBytes, long overheadBytes) {
+    public void trackUsage(LongSupplier bufferedBytes, long overheadBytes) {
       if (kind != QuotaKind.FIXED) {
-        usedBytes = heldBytes;
+        usedBytes = bufferedBytes;
         busyOverheadBytes = overheadBytes;
         trackedQuotas.add(this);
         distributeGuaranteedBytes();

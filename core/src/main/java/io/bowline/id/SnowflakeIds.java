@@ -190,7 +190,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     } else {
       workerIdSource.requestRenewal();
       if (leftNanos <= 0) {
-        throw leaseNotHeldError(hold, now);
+        throw leaseNotOwnedError(hold, now);
       }
     }
     return behind;
@@ -228,7 +228,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         null);
   }
 
-  private IdsUnavailable leaseNotHeldError(WorkerIdGrant hold, long nowMillis) {
+  private IdsUnavailable leaseNotOwnedError(WorkerIdGrant hold, long nowMillis) {
     String seen =
         nowMillis > hold.lastUsableMillis()
             ? "the clock jumped ahead to "

@@ -116,14 +116,14 @@ final class LeasedLockHandle implements HeldLock {
   public void close() {
     if (markClosed()) {
       closingThread = Thread.currentThread();
-      TransactionScope.runAtEnd(() -> locks.releaseIfHeld(this));
+      TransactionScope.runAtEnd(() -> locks.releaseIfOwned(this));
     }
   }
 
   /** Releases the lease, also if a transaction still keeps it. */
   void releaseNow() {
     markClosed();
-    locks.releaseIfHeld(this);
+    locks.releaseIfOwned(this);
   }
 
   private synchronized boolean markClosed() {

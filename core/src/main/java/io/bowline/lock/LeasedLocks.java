@@ -8,7 +8,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import io.bowline.engine.store.TransactionScope;
 import java.time.Duration;
 import java.util.Optional;
@@ -50,9 +50,9 @@ public final class LeasedLocks implements KeyLock {
   private final LockLeases store;
   private final Duration leaseDuration;
   private final LongSupplier nanoClock;
-  private final Set<LeasedLockHandle> heldLeases = ConcurrentHashMap.newKeySet();
+  private final Set<LeasedLockHandle> ownedLeases = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final LeaseHolder leaseHolder = new LeaseHolder();
+  private final LeaseOwner leaseOwner = new LeaseOwner();
   private final long renewAtRemainingNanos;
   private final Runnable removeLeaseEndListener;
   private final ScheduledExecutorService renewalTimer =
@@ -139,10 +139,10 @@ public final class LeasedLocks implements KeyLock {
     if (!TransactionScope.isOpen()) {
       return Optional.empty();
     }
-    return heldLeases.stream()
+    return ownedLeases.stream()
         .filter(one -> one.wasClosedByThisThread() && one.name().equals(name))
         .findAny()
-        .filter(kept -> kept.remainingNanos() > 0 && heldLeases.remove(kept))
+        .filter(kept -> kept.remainingNanos() > 0 && ownedLeases.remove(kept))
         .map(kept -> registerLease(kept.storeLease(), kept.endNanos()));
   }
 
@@ -183,7 +183,7 @@ public final class LeasedLocks implements KeyLock {
 
   private LeasedLockHandle registerLease(LockLease granted, long endNanos) {
     LeasedLockHandle lease = new LeasedLockHandle(this, granted, endNanos);
-    heldLeases.add(lease);
+    ownedLeases.add(lease);
     if (closed.getCount() == 0) { // close() may have missed this lease
       lease.releaseNow();
       requireOpen(granted.name());
@@ -193,7 +193,7 @@ public final class LeasedLocks implements KeyLock {
 
   /** Renews due leases and reports lost ones. Called by one thread. */
   void renewOrExpireLeases() {
-    for (LeasedLockHandle lease : heldLeases) {
+    for (LeasedLockHandle lease : ownedLeases) {
       if (lease.remainingNanos() <= 0) {
         markLostAndRelease(lease, "it was not renewed in time, or this process was paused");
       } else if (lease.remainingNanos() <= renewAtRemainingNanos) {
@@ -205,10 +205,10 @@ public final class LeasedLocks implements KeyLock {
   private void renewLease(LeasedLockHandle lease) {
     try {
       long end = leaseEndNanosIfGrantedNow();
-      if (leaseHolder.call(() -> store.renew(lease.storeLease(), leaseDuration))) {
+      if (leaseOwner.call(() -> store.renew(lease.storeLease(), leaseDuration))) {
         lease.extendUntil(end);
         renewalFailureLogged = false;
-      } else if (heldLeases.contains(lease)) {
+      } else if (ownedLeases.contains(lease)) {
         markLostAndRelease(
             lease, "its lease expired and another process took it, or the store lost it");
       }
@@ -229,7 +229,7 @@ public final class LeasedLocks implements KeyLock {
    * it would expire.
    */
   private void onLeaseEndedByStore(LockLease granted) {
-    for (LeasedLockHandle lease : heldLeases) {
+    for (LeasedLockHandle lease : ownedLeases) {
       if (lease.storeLease().equals(granted)) {
         markLostAndRelease(lease, "the store reports that it has ended");
       }
@@ -242,11 +242,11 @@ public final class LeasedLocks implements KeyLock {
    */
   private void markLostAndRelease(LeasedLockHandle lease, String why) {
     lease.markLost(why);
-    releaseIfHeld(lease);
+    releaseIfOwned(lease);
   }
 
-  void releaseIfHeld(LeasedLockHandle lease) {
-    if (heldLeases.remove(lease)) {
+  void releaseIfOwned(LeasedLockHandle lease) {
+    if (ownedLeases.remove(lease)) {
       releaseInStore(lease.storeLease());
     }
   }
@@ -295,7 +295,7 @@ public final class LeasedLocks implements KeyLock {
     removeLeaseEndListener.run();
     // The timer is not interrupted: H2 closes its file when a writing thread is interrupted.
     renewalTimer.shutdown();
-    Runnable releaseAll = () -> heldLeases.forEach(LeasedLockHandle::releaseNow);
+    Runnable releaseAll = () -> ownedLeases.forEach(LeasedLockHandle::releaseNow);
     if (Thread.currentThread().isInterrupted()) {
       releaseForCancelledThread(releaseAll);
     } else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +25,6 @@ public final class OutsideTransaction {
    * @return what the code returns, usually the future of its send
    */
   public static <T extends @Nullable Object> T send(Supplier<T> sends) {
-    return HeldSends.runOutsideTransaction(sends);
+    return StagedSends.runOutsideTransaction(sends);
   }
 }

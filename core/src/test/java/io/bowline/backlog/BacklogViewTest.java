@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.backlog.BacklogView.Lane;
-import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.BufferedLane;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import java.time.Duration;
@@ -21,8 +21,8 @@ class BacklogViewTest {
   private static final Instant NOW = Instant.ofEpochMilli(100_000);
 
   /** In lane 1: three messages, of which the oldest is 40 s old. */
-  private static final Map<Integer, HeldLane> HELD =
-      Map.of(1, new HeldLane(3, OptionalLong.of(60_000)));
+  private static final Map<Integer, BufferedLane> HELD =
+      Map.of(1, new BufferedLane(3, OptionalLong.of(60_000)));
 
   private static Backlog reported(Quality quality) {
     return Backlog.ofLanes("orders", "billing", Map.of(0, 5L, 1, 10L), quality);
@@ -77,7 +77,8 @@ class BacklogViewTest {
 
   @Test
   void aClockThatIsAheadMakesNoNegativeAge() {
-    Map<Integer, HeldLane> fromTheFuture = Map.of(1, new HeldLane(1, OptionalLong.of(200_000)));
+    Map<Integer, BufferedLane> fromTheFuture =
+        Map.of(1, new BufferedLane(1, OptionalLong.of(200_000)));
     BacklogView view = BacklogView.joined(reported(Quality.EXACT), fromTheFuture, NOW);
     assertEquals(Optional.of(Duration.ZERO), view.age());
   }

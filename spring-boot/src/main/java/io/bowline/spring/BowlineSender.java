@@ -4,7 +4,7 @@ package io.bowline.spring;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.transport.Receipt;
@@ -57,7 +57,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return HeldSends.runOrForbidCommit(() ->
+    return StagedSends.runOrForbidCommit(() ->
         producer.wouldAppend()
             ? messageConverter.toEventMessage(event)
             : messageConverter.toEventMessageAwaitingTopic(event));
@@ -85,7 +85,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return HeldSends.runOrForbidCommit(() -> messageConverter.newKeyedMessage(topic, key));
+    return StagedSends.runOrForbidCommit(() -> messageConverter.newKeyedMessage(topic, key));
   }
 
   /**
@@ -97,7 +97,7 @@ public class BowlineSender {
    */
   public CompletableFuture<Receipt> send(Message message, Object value) {
     return send(
-        HeldSends.runOrForbidCommit(() -> messageConverter.withSerializedBody(message, value)));
+        StagedSends.runOrForbidCommit(() -> messageConverter.withSerializedBody(message, value)));
   }
 
   /**

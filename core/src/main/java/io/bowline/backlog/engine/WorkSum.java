@@ -17,12 +17,12 @@ public record WorkSum(long looks, long atWork, long lines, long held, long ofOne
 
   /** Adds a measurement. */
   public WorkSum plus(
-      long runningMessages, long keyQueueCount, long heldMessages, long busiestKeyMessages) {
+      long runningMessages, long keyQueueCount, long bufferedMessages, long busiestKeyMessages) {
     return new WorkSum(
         looks + 1,
         atWork + runningMessages,
         lines + keyQueueCount,
-        held + heldMessages,
+        held + bufferedMessages,
         ofOneKey + busiestKeyMessages);
   }
 

@@ -62,7 +62,7 @@ import io.bowline.engine.Internals;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.engine.LetterSources;
 import io.bowline.message.engine.ReplayGroups;
@@ -502,7 +502,8 @@ public final class ConsumerAssembler {
       ConsumerHealthMonitor healthMonitor, MemoryBudget.MemoryQuota memoryQuota) {
     ConsumerMeters meters =
         new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
-    meters.registerMemoryUsageGauges(healthMonitor::heldMessageCount, healthMonitor::heldBytes);
+    meters.registerMemoryUsageGauges(
+        healthMonitor::bufferedMessageCount, healthMonitor::bufferedBytes);
     meters.registerMemoryLimitGauges(
         settings.subscription().maxUnsettled(), memoryQuota::currentLimitBytes);
     meters.registerCallLimitGauges(limits);
@@ -558,7 +559,7 @@ public final class ConsumerAssembler {
             maxBusyMembers ->
                 new ScalingConstraints(
                     broker.transport().capability(Growable.class).map(_ -> settings.topic()),
-                    compatibility.holdsConnectionDuringCalls(),
+                    compatibility.keepsConnectionDuringCalls(),
                     maxBusyMembers,
                     Math.max(1, busyResourceCount.getAsInt()),
                     !handlesBatches && compatibility.canShareTransactions()));
@@ -648,7 +649,7 @@ public final class ConsumerAssembler {
             meters.dedupeMeters(),
             threads::isStopped);
     threads.runPeriodicallyOnOwnThread(
-        LeaseMargin.renewAfter(store.lease()), new LeaseHolder().mark(claims::extendClaims));
+        LeaseMargin.renewAfter(store.lease()), new LeaseOwner().mark(claims::extendClaims));
     return claims;
   }
 

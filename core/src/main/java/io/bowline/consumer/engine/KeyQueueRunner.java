@@ -49,7 +49,7 @@ final class KeyQueueRunner {
   private final Consumer<KeyQueue> scheduleQueue;
   private final @Nullable HandlerCallBatcher batcher;
   private final @Nullable Bulkheads bulkheads;
-  private volatile int heldMessageCount;
+  private volatile int bufferedMessageCount;
 
   /**
    * The steps that a message passes on a handler thread. A feature that is off is not among them.
@@ -115,7 +115,7 @@ final class KeyQueueRunner {
    * @param messagesInMemory how many messages are in memory, with these
    */
   void addArrivedMessages(List<InFlightMessage> arrived, int messagesInMemory) {
-    heldMessageCount = messagesInMemory;
+    bufferedMessageCount = messagesInMemory;
     List<KeyQueue> newlyReadyQueues = scheduler.add(arrived);
     if (!newlyReadyQueues.isEmpty()) {
       readyKeys.add(newlyReadyQueues);
@@ -249,7 +249,7 @@ final class KeyQueueRunner {
    * keys.
    */
   private boolean isHotKey(KeyQueue queue) {
-    return (long) queue.lengthAtLastTake * concurrency.getAsInt() > 2L * heldMessageCount;
+    return (long) queue.lengthAtLastTake * concurrency.getAsInt() > 2L * bufferedMessageCount;
   }
 
   private CallResult fillBatchAndInvoke(HandlerInvocation call) {

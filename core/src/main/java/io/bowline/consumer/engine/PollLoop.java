@@ -49,7 +49,7 @@ final class PollLoop {
 
   private final ConsumerSettings settings;
   private final ConsumerComponents components;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final LaneFlowController laneFlowControl;
   private final GapTracker gapTracker;
   private final SubscriptionState subscriptionState;
@@ -77,7 +77,7 @@ final class PollLoop {
     // A limit that the user has set counts only the content of messages.
     int overheadBytes =
         settings.arrival().maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
-    this.heldMessages =
+    this.bufferedMessages =
         new ConsumerMessageBuffer(
             components.earlierDeliveries(),
             settings.group(),
@@ -85,7 +85,7 @@ final class PollLoop {
             overheadBytes);
     this.laneFlowControl =
         new LaneFlowController(
-            heldMessages,
+            bufferedMessages,
             settings.subscription().maxUnsettled(),
             components.memoryShare().currentLimitBytes(),
             components.limits()::maxRunningCalls,
@@ -94,7 +94,7 @@ final class PollLoop {
     this.gapTracker =
         new GapTracker(
             consumerGaps,
-            heldMessages,
+            bufferedMessages,
             components.machine(),
             () -> gapStore.filter(components.storeOutageDetector()::hasUnansweredProbe).isPresent(),
             () -> drainer().mayRejoin());
@@ -108,14 +108,14 @@ final class PollLoop {
             components.meters(),
             components.storeOutageDetector(),
             components.healthMonitor(),
-            heldMessages,
+            bufferedMessages,
             gapTracker,
             wrongLaneDetector,
             this::drainer);
     Subscription subscription = transport.subscribe(settings.subscription(), assignmentListener);
     this.subscriptionState =
         new SubscriptionState(
-            subscription, assignmentListener, heldMessages, laneFlowControl, gapTracker);
+            subscription, assignmentListener, bufferedMessages, laneFlowControl, gapTracker);
     this.pollTimeout =
         new PollTimeoutPolicy(subscriptionState.lanePausing().deliversAfterSettling());
 
@@ -158,7 +158,7 @@ final class PollLoop {
     if (!subscriptionState.holdsLanesAlone()) {
       checkSettingsSuitSharedLanes();
     }
-    components.memoryShare().trackUsage(heldMessages::bytes);
+    components.memoryShare().trackUsage(bufferedMessages::bytes);
   }
 
   private void checkSettingsSuitSharedLanes() {
@@ -203,7 +203,7 @@ final class PollLoop {
       suspendFetchingWhilePaused();
       limitReadAhead();
     }
-    Duration wait = awaits ? Duration.ZERO : pollTimeout.nextWait(heldMessages.messageCount());
+    Duration wait = awaits ? Duration.ZERO : pollTimeout.nextWait(bufferedMessages.messageCount());
     List<Delivery> deliveries = subscriptionState.subscription().poll(room, laneFlowControl, wait);
     subscriptionState.assignments().ownership().onPolled(subscriptionState.subscription());
     if (room > 0 && deliveries.isEmpty() && !awaits) {
@@ -212,22 +212,22 @@ final class PollLoop {
     dispatcher.onDeliveriesPolled(deliveries);
     gapTracker.reportGaps();
     if (acknowledger.getAndResetProgress()
-        || heldMessages.messageCount() == 0
+        || bufferedMessages.messageCount() == 0
         || components.gate().isPaused()) {
       components.storeOutageDetector().recordProgress();
     }
     if (!components
         .healthMonitor()
-        .onPollCompleted(heldMessages, settledCount(), subscriptionState.subscription())) {
+        .onPollCompleted(bufferedMessages, settledCount(), subscriptionState.subscription())) {
       return Optional.empty();
     }
-    components.meters().updateOldestMessageAge(heldMessages);
+    components.meters().updateOldestMessageAge(bufferedMessages);
     int ownLanes =
         subscriptionState.holdsLanesAlone() ? subscriptionState.assignments().ownedLaneCount() : 0;
     components
         .backlogMonitor()
         .inMemoryBacklog()
-        .sampleBacklog(heldMessages, ownLanes, settledCount());
+        .sampleBacklog(bufferedMessages, ownLanes, settledCount());
     components.backlogMonitor().setMaxBusyMembers(subscriptionState.lanePausing().maxBusyMembers());
     return drainer.findStoreForcingLeave();
   }
@@ -258,14 +258,14 @@ final class PollLoop {
   }
 
   boolean hasRunningCalls() {
-    return AssignedLaneState.runningCount(heldMessages.allLanes()) > 0;
+    return AssignedLaneState.runningCount(bufferedMessages.allLanes()) > 0;
   }
 
   /** Leaves to other members the messages of shared lanes that would only wait here. */
   private void limitReadAhead() {
     int running = 0;
     int waiting = 0;
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       running += lane.runningCount();
       waiting += lane.waitingKeyCount();
     }
@@ -278,7 +278,7 @@ final class PollLoop {
         .limitReadAhead(
             needsAll
                 ? Integer.MAX_VALUE
-                : readAhead.wantedMessages(waiting, heldMessages.unfinishedCount()));
+                : readAhead.wantedMessages(waiting, bufferedMessages.unfinishedCount()));
   }
 
   private void reportDemandIfDue(Prefetching prefetching) {
@@ -292,12 +292,12 @@ final class PollLoop {
     if (wanted) {
       starvedLanes =
           components.gate().isCircuitOpen()
-              ? Set.copyOf(heldMessages.laneNumbers())
-              : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
+              ? Set.copyOf(bufferedMessages.laneNumbers())
+              : runnableMessages.findStarvedLanes(bufferedMessages.allLanes(), now);
     }
     prefetching.reportDemand(
         wanted
-            && AssignedLaneState.runningCount(heldMessages.allLanes())
+            && AssignedLaneState.runningCount(bufferedMessages.allLanes())
                 < components.limits().maxRunningCalls(),
         starvedLanes);
   }

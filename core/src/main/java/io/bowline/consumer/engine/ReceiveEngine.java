@@ -313,7 +313,7 @@ public final class ReceiveEngine
         rejoinAttempts = 0;
         return rejoinWithBackoff();
       }
-      if (!membership.mustLeave(parts.healthMonitor().heldMessageCount() == 0, loop)) {
+      if (!membership.mustLeave(parts.healthMonitor().bufferedMessageCount() == 0, loop)) {
         return loop;
       }
       settledByEarlierSubscriptions.addAndGet(

@@ -63,7 +63,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   private final SubscriptionState subscriptionState;
   private final DeliveryDispatcher dispatcher;
   private final MessageAcknowledger acknowledger;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final StoreOutageDetector storeOutageDetector;
   private final Clock clock;
 
@@ -93,7 +93,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     this.subscriptionState = subscriptionState;
     this.dispatcher = dispatcher;
     this.acknowledger = acknowledger;
-    this.heldMessages = subscriptionState.heldMessages();
+    this.bufferedMessages = subscriptionState.bufferedMessages();
     this.storeOutageDetector = storeOutageDetector;
     this.clock = machine.newClock();
   }
@@ -116,10 +116,12 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     // The broker sends no further messages ahead to replace finished but unacknowledged ones,
     // so a few that await the gap store stop their lane.
     boolean unsaved =
-        heldMessages.lanesAwaitingGapStore().stream()
+        bufferedMessages.lanesAwaitingGapStore().stream()
             .anyMatch(lane -> subscriptionState.isPrefetching() || full.test(lane));
     return new RequiredStore.StalledConsumerState(
-        heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
+        bufferedMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning),
+        unsaved,
+        full);
   }
 
   /**
@@ -139,7 +141,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     return (subscriptionState.holdsLanesAlone() && !subscriptionState.isPrefetching())
         || Stream.concat(
                 dispatcher.undispatchedDeliveries().stream(),
-                heldMessages.listMessages().stream().map(one -> one.delivery))
+                bufferedMessages.listMessages().stream().map(one -> one.delivery))
             .allMatch(delivery -> delivery.attempt() == 1);
   }
 
@@ -167,7 +169,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
           .prefetching()
           .ifPresent(ahead -> dispatcher.onDeliveriesPolled(ahead.takePrefetched(room)));
       List<AssignedLaneState> left =
-          heldMessages.allLanes().stream()
+          bufferedMessages.allLanes().stream()
               .filter(lane -> isLaneLeaving.test(lane.lane) && lane.messageCount > 0)
               .toList();
       if (left.stream().anyMatch(lane -> RunnableMessageCounter.countInLane(lane) > 0)) {
@@ -188,7 +190,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
    */
   private boolean wouldRedeliverMany(IntPredicate isLaneLeaving) {
     long ahead = 0;
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       InFlightMessage oldest = lane.oldest();
       if (oldest != null && !oldest.isFailing() && isLaneLeaving.test(lane.lane)) {
         ahead += lane.arrivalsAfter(oldest) + 1 - lane.messageCount;
@@ -228,11 +230,11 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
             : Collections.min(List.of(timeout, settings.leaveWithin()));
     runLoggingFailure(() -> finishBeforeLeaving(_ -> true, finishing));
     closed = true;
-    List<InFlightMessage> arrived = heldMessages.listMessages();
-    List<AssignedLaneState> leaving = heldMessages.closeAllLanes();
+    List<InFlightMessage> arrived = bufferedMessages.listMessages();
+    List<AssignedLaneState> leaving = bufferedMessages.closeAllLanes();
     runLoggingFailure(() -> awaitRunningHandlers(leaving));
-    List<InFlightMessage> inMemory = heldMessages.listMessages();
-    heldMessages.removeLanes(heldMessages.laneNumbers());
+    List<InFlightMessage> inMemory = bufferedMessages.listMessages();
+    bufferedMessages.removeLanes(bufferedMessages.laneNumbers());
     close(); // revokes the lanes, which acknowledges what has finished since
     int returned =
         (int) arrived.stream().filter(UnfinishedMessageSummary::willBeRedelivered).count();
@@ -254,7 +256,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
       abandonToOtherMembers(idle);
       // A prefetching subscription is not polled once no message is in memory, since it would
       // fetch new ones.
-      if (heldMessages.messageCount() > 0 || !subscriptionState.isPrefetching()) {
+      if (bufferedMessages.messageCount() > 0 || !subscriptionState.isPrefetching()) {
         subscriptionState.subscription().poll(0, Duration.ZERO);
       }
     }
@@ -273,7 +275,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   private void abandonToOtherMembers(List<AssignedLaneState> lanes) {
     Set<Integer> abandoned = new HashSet<>();
     lanes.forEach(lane -> abandoned.add(lane.lane));
-    heldMessages.lanesAwaitingGapStore().forEach(abandoned::remove);
+    bufferedMessages.lanesAwaitingGapStore().forEach(abandoned::remove);
     subscriptionState.lanePausing().suspendFetching(abandoned);
   }
 
@@ -302,7 +304,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
             .filter(_ -> subscriptionState.gapTracker().hasFailedClaim());
     failed.ifPresent(storeOutageDetector::startWaitingFor);
     dropAllLanes();
-    monitor.onSubscriptionFailed(failure, heldMessages);
+    monitor.onSubscriptionFailed(failure, bufferedMessages);
     failed.ifPresent(
         store -> runLoggingFailure(() -> awaitGapStoreClaim(store, mayReturn, pauseUnlessClosing)));
     close();
@@ -343,9 +345,9 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   private void dropAllLanes() {
     closed = true;
     acknowledger.markAbandoned();
-    subscriptionState.assignments().lost(Set.copyOf(heldMessages.laneNumbers()));
-    meters.updateOldestMessageAge(heldMessages);
-    backlog.inMemoryBacklog().sampleBacklog(heldMessages, 0, acknowledger.settledCount());
+    subscriptionState.assignments().lost(Set.copyOf(bufferedMessages.laneNumbers()));
+    meters.updateOldestMessageAge(bufferedMessages);
+    backlog.inMemoryBacklog().sampleBacklog(bufferedMessages, 0, acknowledger.settledCount());
   }
 
   void close() {

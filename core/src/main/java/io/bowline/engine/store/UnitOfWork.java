@@ -27,10 +27,10 @@ public final class UnitOfWork {
   private Supplier<Optional<Duration>> timeLeft = Optional::empty;
   private @Nullable Exception refusal;
   private @Nullable Exception lastingRefusal;
-  private @Nullable HeldWork held;
+  private @Nullable StagedWork staged;
 
   /** Work that is done just before the commit, unless a rollback drops it. */
-  public interface HeldWork {
+  public interface StagedWork {
     /** How many items wait. */
     int size();
 
@@ -49,7 +49,7 @@ public final class UnitOfWork {
   }
 
   /** What a rollback to a savepoint restores. */
-  private record State(@Nullable Exception refusal, int heldItems) {
+  private record State(@Nullable Exception refusal, int stagedItems) {
     static final State INITIAL = new State(null, 0);
   }
 
@@ -133,8 +133,8 @@ public final class UnitOfWork {
   /** What a part of Bowline keeps for this transaction, which the first call creates. */
   public synchronized <T> T findOrAttach(Class<T> type, Supplier<T> factory) {
     T attached = type.cast(attachments.computeIfAbsent(type, _ -> factory.get()));
-    if (attached instanceof HeldWork work) {
-      held = work;
+    if (attached instanceof StagedWork work) {
+      staged = work;
     }
     return attached;
   }
@@ -169,12 +169,12 @@ public final class UnitOfWork {
     return Optional.ofNullable(lastingRefusal == null ? refusal : lastingRefusal);
   }
 
-  public synchronized boolean hasHeldWork() {
-    return held != null && held.size() > 0;
+  public synchronized boolean hasStagedWork() {
+    return staged != null && staged.size() > 0;
   }
 
   public synchronized void recordSavepoint(Object savepoint) {
-    State state = new State(refusal, held == null ? 0 : held.size());
+    State state = new State(refusal, staged == null ? 0 : staged.size());
     if (state.equals(State.INITIAL) && !(savepoint instanceof String)) {
       statesBySavepoint.remove(savepoint);
     } else {
@@ -186,8 +186,8 @@ public final class UnitOfWork {
   public synchronized void rollBackTo(Object savepoint) {
     State state = statesBySavepoint.getOrDefault(savepoint, State.INITIAL);
     refusal = state.refusal;
-    if (held != null) {
-      held.truncate(state.heldItems);
+    if (staged != null) {
+      staged.truncate(state.stagedItems);
     }
   }
 
@@ -195,7 +195,7 @@ public final class UnitOfWork {
   public synchronized void rollBackToNamed(String savepoint) {
     if (statesBySavepoint.containsKey(savepoint)) {
       rollBackTo(savepoint);
-    } else if (hasHeldWork()) {
+    } else if (hasStagedWork()) {
       forbidCommit(
           new IllegalStateException(
               "A transaction with direct sends was rolled back to a savepoint that Bowline has not"
@@ -207,22 +207,22 @@ public final class UnitOfWork {
   /** Takes over from a transaction whose commit has turned out to be left to this one. */
   public void adopt(UnitOfWork joined) {
     joined.findRefusal().ifPresent(this::forbidCommit);
-    if (joined.held != null) {
-      joined.held.moveTo(this);
+    if (joined.staged != null) {
+      joined.staged.moveTo(this);
     }
   }
 
   /**
-   * Throws the cause that forbids the commit, or else completes the held work. Call it after every
-   * other check, and before the rows of an outbox are numbered. It may be called again.
+   * Throws the cause that forbids the commit, or else completes the staged work. Call it after
+   * every other check, and before the rows of an outbox are numbered. It may be called again.
    */
   public void prepareCommit() throws Exception {
     Exception cause = findRefusal().orElse(null);
     if (cause != null) {
       throw cause;
     }
-    if (held != null) {
-      held.complete(timeLeft.get());
+    if (staged != null) {
+      staged.complete(timeLeft.get());
     }
   }
 
@@ -233,8 +233,8 @@ public final class UnitOfWork {
       lastingRefusal = null;
       statesBySavepoint.clear();
     }
-    if (held != null) {
-      held.onTransactionEnded(isCommitted);
+    if (staged != null) {
+      staged.onTransactionEnded(isCommitted);
     }
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.id.engine;
 
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import io.bowline.id.IdsUnavailable;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
@@ -34,7 +34,7 @@ public final class LeasedWorkerIdSource implements WorkerIdSource {
   private final BlockingQueue<Boolean> wakeSignal = new ArrayBlockingQueue<>(1);
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread renewalThread =
-      Threads.newDaemon("bowline-worker-lease", new LeaseHolder().mark(this::renewUntilClosed));
+      Threads.newDaemon("bowline-worker-lease", new LeaseOwner().mark(this::renewUntilClosed));
 
   /**
    * The current lease. Like the next field, it is used by the renewing thread, and by {@link #open}

@@ -7,7 +7,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
-import io.bowline.transport.engine.UnlimitedHolding;
+import io.bowline.transport.engine.UnlimitedSettleTime;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -165,7 +165,7 @@ public final class ConsumerBrokerChangeHold {
 
   /** Whether the group is paused, and its members cannot hold their deliveries until it goes on. */
   public boolean mustLeaveForPause() {
-    return pause.isPresent() && broker.transport().capability(UnlimitedHolding.class).isEmpty();
+    return pause.isPresent() && broker.transport().capability(UnlimitedSettleTime.class).isEmpty();
   }
 
   /**

@@ -10,7 +10,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.OutboxHealth;
@@ -123,7 +123,7 @@ public final class RelayEngine implements AutoCloseable {
   private final @Nullable RelayWatermarkPublisher watermarks;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
-  private final LeaseHolder leaseHolder = new LeaseHolder();
+  private final LeaseOwner leaseOwner = new LeaseOwner();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
   private @Nullable Listening appendListener;
@@ -271,7 +271,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private ThreadFactory threadFactoryFor(String role) {
-    return leaseHolder.markThreads(
+    return leaseOwner.markThreads(
         Threads.daemonFactory("bowline-outbox-" + role + "-" + outboxLabel));
   }
 

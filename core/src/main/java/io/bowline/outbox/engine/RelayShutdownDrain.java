@@ -237,7 +237,7 @@ final class RelayShutdownDrain {
             .orElse(leases.isLastRelay() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
-          leases.isLastRelay() || leases.hasEverHeldLane()
+          leases.isLastRelay() || leases.hasEverOwnedLane()
               ? "The last relay of outbox {} has closed. Messages that stay in it until a relay"
                   + " runs again: {}"
               : "A relay of outbox {} has closed before it got a lane, perhaps because a killed"

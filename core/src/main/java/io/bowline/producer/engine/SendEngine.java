@@ -17,7 +17,7 @@ import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.caller.ExitFlush;
 import io.bowline.producer.engine.caller.HandlerSends;
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import io.bowline.producer.engine.lane.KeyStateMemoryLimiter;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.ProducerTopicRegistry;
@@ -161,7 +161,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     Optional<UnitOfWork> transaction = findTransaction();
     if (transaction.isPresent()) {
       return CompletableFuture.completedFuture(
-          holdForCommit(transaction.get(), List.of(message)).getFirst());
+          stageForCommit(transaction.get(), List.of(message)).getFirst());
     }
     LaneSend send = factory.create(interceptAndCheck(message));
     if (!send.hasFailed()) {
@@ -177,13 +177,13 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   private Optional<UnitOfWork> findTransaction() {
-    return settings.belongsToApplication() ? HeldSends.findTransaction() : Optional.empty();
+    return settings.belongsToApplication() ? StagedSends.findTransaction() : Optional.empty();
   }
 
-  private List<Receipt> holdForCommit(UnitOfWork transaction, List<Message> messages) {
-    return HeldSends.hold(
+  private List<Receipt> stageForCommit(UnitOfWork transaction, List<Message> messages) {
+    return StagedSends.stage(
         transaction,
-        new HeldMessageSender(factory, submitter, clock, settings.maxBlock()),
+        new StagedMessageSender(factory, submitter, clock, settings.maxBlock()),
         messages,
         this::interceptAndCheck,
         () -> settings.ids().next(settings.maxBlock()));
@@ -223,7 +223,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
     Optional<UnitOfWork> transaction = findTransaction();
     if (transaction.isPresent()) {
-      List<Receipt> held = holdForCommit(transaction.get(), messages);
+      List<Receipt> held = stageForCommit(transaction.get(), messages);
       return CompletableFuture.completedFuture(
           new BatchResult(held.stream().map(SendResult::of).toList()));
     }

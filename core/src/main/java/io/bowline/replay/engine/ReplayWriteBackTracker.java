@@ -57,9 +57,10 @@ final class ReplayWriteBackTracker {
    * The lanes that the replay must finish to keep keys in order, and that it has not read to their
    * end or still holds letters of.
    */
-  Set<Integer> incompleteLanes(Set<Integer> lanesWithHeldLetters) {
+  Set<Integer> incompleteLanes(Set<Integer> lanesWithBufferedLetters) {
     Set<Integer> lanes = new TreeSet<>(lanesNeedingFullPass);
-    lanes.removeIf(lane -> finishedLanes.contains(lane) && !lanesWithHeldLetters.contains(lane));
+    lanes.removeIf(
+        lane -> finishedLanes.contains(lane) && !lanesWithBufferedLetters.contains(lane));
     return lanes;
   }
 

@@ -67,7 +67,7 @@ final class WriteBackReplayPass implements LaneListener {
   private final SteadyClock clock;
   private final BlockingQueue<LetterSendResult> sendResults = new LinkedBlockingQueue<>();
   private final DeadLetterReorderBuffer unreadLetters;
-  private final ReplayKeyQueues heldLetters = new ReplayKeyQueues();
+  private final ReplayKeyQueues bufferedLetters = new ReplayKeyQueues();
   private final ReplayedLetters replayedLetters;
 
   /** True where a mere look may write letters back, and so leave some twice. */
@@ -201,7 +201,7 @@ final class WriteBackReplayPass implements LaneListener {
     if (unreadLetters.isEmpty()) {
       int wanted = roomInWindow();
       pollIntoUnread(
-          wanted, wanted == 0 ? Duration.ZERO : heldLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+          wanted, wanted == 0 ? Duration.ZERO : bufferedLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
       fillWindow();
     } else {
       // An empty poll waits for the acknowledgements so far. The next sends travel meanwhile.
@@ -222,7 +222,7 @@ final class WriteBackReplayPass implements LaneListener {
   }
 
   private int roomInWindow() {
-    return heldLetters.bytes() < WINDOW_BYTES ? WINDOW_LETTERS - heldLetters.size() : 0;
+    return bufferedLetters.bytes() < WINDOW_BYTES ? WINDOW_LETTERS - bufferedLetters.size() : 0;
   }
 
   private void pollIntoUnread(int maxLetters, Duration wait) {
@@ -233,7 +233,7 @@ final class WriteBackReplayPass implements LaneListener {
     if (clock.nanos() - deadlineNanos >= 0) {
       return End.TIMEOUT;
     }
-    if (heldLetters.size() > 0 || !unreadLetters.isEmpty()) {
+    if (bufferedLetters.size() > 0 || !unreadLetters.isEmpty()) {
       return null;
     }
     if (haveAllLanesReachedEnd()
@@ -349,7 +349,7 @@ final class WriteBackReplayPass implements LaneListener {
       if (looksForCopies && letter.goesToOriginalTopic()) {
         letter.fingerprint = ReplayedLetters.fingerprintOf(letter.received);
       }
-      if (heldLetters.add(letter)) {
+      if (bufferedLetters.add(letter)) {
         startSend(letter);
       }
     }
@@ -463,7 +463,7 @@ final class WriteBackReplayPass implements LaneListener {
   }
 
   private void startNextOfKey(InFlightDeadLetter letter) {
-    heldLetters.removeAndPeekNext(letter).ifPresent(this::startSend);
+    bufferedLetters.removeAndPeekNext(letter).ifPresent(this::startSend);
   }
 
   /**
@@ -528,7 +528,8 @@ final class WriteBackReplayPass implements LaneListener {
             .isPresent()) {
       writeBackProgress.requireFullPass(countdown.lanesThatMayHaveMore(startState.lanes));
     }
-    if (endReason == End.DONE || writeBackProgress.incompleteLanes(heldLetters.lanes()).isEmpty()) {
+    if (endReason == End.DONE
+        || writeBackProgress.incompleteLanes(bufferedLetters.lanes()).isEmpty()) {
       if (awaitsWrittenBackLetter()) {
         reportIncompleteWriteBack();
       }
@@ -537,7 +538,7 @@ final class WriteBackReplayPass implements LaneListener {
     log.info("The replay of {} writes back the rest, to keep the order of keys", request.topic());
     isWritingBackRest = true;
     reader.recordProgress();
-    writeBackHeldLetters();
+    writeBackBufferedLetters();
     while (!hasAbandonedDrainAndWriteBack
         && !isWriteBackComplete()
         && !reader.isSilentFor(limits.arrivalTimeout())) {
@@ -552,25 +553,25 @@ final class WriteBackReplayPass implements LaneListener {
    * Writes the letters in memory back to the dead-letter topic. Their sends to the original topic
    * may never end, and are no longer waited for.
    */
-  private void writeBackHeldLetters() {
-    writeBackProgress.requireFullPass(heldLetters.lanes());
+  private void writeBackBufferedLetters() {
+    writeBackProgress.requireFullPass(bufferedLetters.lanes());
     List<InFlightDeadLetter> idle =
-        heldLetters.firstLettersOfQueues().stream()
+        bufferedLetters.firstLettersOfQueues().stream()
             .filter(head -> !head.sendInFlight || head.goesToOriginalTopic())
             .toList();
-    heldLetters.all().forEach(letter -> letter.keptForLaterRun = letter.goesToOriginalTopic());
+    bufferedLetters.all().forEach(letter -> letter.keptForLaterRun = letter.goesToOriginalTopic());
     idle.forEach(letter -> letter.sendInFlight = false);
     idle.forEach(this::startSend);
   }
 
   private boolean isWriteBackComplete() {
-    return heldLetters.size() == 0
+    return bufferedLetters.size() == 0
         && (writeBackProgress.incompleteLanes(Set.of()).isEmpty()
             || (unreadLetters.isEmpty() && isSilentLongEnoughToEnd()));
   }
 
   private void reportIncompleteWriteBack() {
-    Set<Integer> incomplete = writeBackProgress.incompleteLanes(heldLetters.lanes());
+    Set<Integer> incomplete = writeBackProgress.incompleteLanes(bufferedLetters.lanes());
     if (incomplete.isEmpty()) {
       return;
     }
@@ -590,7 +591,7 @@ final class WriteBackReplayPass implements LaneListener {
   }
 
   private int pendingLetterCount() {
-    return endReason == End.LIMIT ? heldLetters.size() : heldLetters.inFlightCount();
+    return endReason == End.LIMIT ? bufferedLetters.size() : bufferedLetters.inFlightCount();
   }
 
   private @Nullable LetterSendResult awaitSendResult(Duration timeout) {
@@ -620,7 +621,7 @@ final class WriteBackReplayPass implements LaneListener {
 
   @Override
   public void revoking(Set<Integer> revokedLanes) {
-    List<InFlightDeadLetter> held = heldLetters.lettersOfLanes(revokedLanes);
+    List<InFlightDeadLetter> held = bufferedLetters.lettersOfLanes(revokedLanes);
     held.stream().filter(letter -> !letter.sendInFlight).forEach(letter -> letter.laneLost = true);
     long until = clock.nanos() + (closing ? 0 : DRAIN_TIMEOUT.toNanos());
     while (held.stream().anyMatch(letter -> letter.sendInFlight) && mayWait(until)) {
@@ -636,7 +637,7 @@ final class WriteBackReplayPass implements LaneListener {
   }
 
   private void dropLanes(Set<Integer> lanes) {
-    heldLetters.lettersOfLanes(lanes).forEach(letter -> letter.laneLost = true);
+    bufferedLetters.lettersOfLanes(lanes).forEach(letter -> letter.laneLost = true);
     unreadLetters.dropLanes(lanes);
     writeBackProgress.onLanesLost(lanes);
   }

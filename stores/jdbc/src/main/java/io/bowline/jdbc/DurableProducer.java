@@ -96,7 +96,7 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
-    return sender.storeOrHold(messages);
+    return sender.storeOrStage(messages);
   }
 
   /** How many messages wait, and for how long. */

@@ -36,8 +36,8 @@ final class RedisClusterDeployment implements RedisDeployment {
 
   private final RedisClusterClient client;
   private final RedisDurabilityLogger durabilityWarnings = new RedisDurabilityLogger();
-  private final RedisConnectionHolder<StatefulRedisClusterConnection<String, byte[]>>
-      connectionHolder = new RedisConnectionHolder<>(this::connect);
+  private final RedisConnectionSlot<StatefulRedisClusterConnection<String, byte[]>>
+      connectionHolder = new RedisConnectionSlot<>(this::connect);
 
   /** Since when nodes are silent, by {@link System#nanoTime}. */
   private final Map<NodeAddress, Long> silentSinceNanosByNode = new ConcurrentHashMap<>();

@@ -17,8 +17,8 @@ final class SinglePrimaryDeployment implements RedisDeployment {
   private static final Logger log = LoggerFactory.getLogger(RedisAccess.class);
 
   private final RedisDurabilityLogger durabilityWarnings = new RedisDurabilityLogger();
-  private final RedisConnectionHolder<StatefulRedisConnection<String, byte[]>> connectionHolder =
-      new RedisConnectionHolder<>(this::connect);
+  private final RedisConnectionSlot<StatefulRedisConnection<String, byte[]>> connectionHolder =
+      new RedisConnectionSlot<>(this::connect);
   private final Supplier<StatefulRedisConnection<String, byte[]>> connector;
   private final SentinelFailoverWatcher failoverWatcher;
 

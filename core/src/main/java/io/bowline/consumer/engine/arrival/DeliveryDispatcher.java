@@ -42,7 +42,7 @@ public final class DeliveryDispatcher {
   private final SubscriptionSpec spec;
   private final Subscription subscription;
   private final PollTimeoutPolicy pollTimeout;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final GapTracker gapTracker;
   private final WrongLaneDetector wrongLaneDetector;
   private final RedeliveryTracker earlierDeliveries;
@@ -77,7 +77,7 @@ public final class DeliveryDispatcher {
       InFlightMessage.DeliverySource deliverySource) {
     this.spec = spec;
     this.subscription = subscriptionState.subscription();
-    this.heldMessages = subscriptionState.heldMessages();
+    this.bufferedMessages = subscriptionState.bufferedMessages();
     this.gapTracker = subscriptionState.gapTracker();
     this.wrongLaneDetector = wrongLaneDetector;
     this.pollTimeout = pollTimeout;
@@ -129,7 +129,7 @@ public final class DeliveryDispatcher {
         passOver(delivery, message, ProcessingOutcome.ACKNOWLEDGED_BEFORE);
         continue;
       }
-      InFlightMessage inFlight = addToHeldMessages(delivery, message);
+      InFlightMessage inFlight = addToBufferedMessages(delivery, message);
       if (ReplayRestriction.excludesGroup(spec.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, spec.group());
         inFlight.finish(ProcessingOutcome.HANDLED);
@@ -146,7 +146,7 @@ public final class DeliveryDispatcher {
           !subscription.holdsLanesAlone(),
           TransportCapabilityLookup.lanePausing(subscription).laneCount());
     }
-    scheduler.addArrivedMessages(messages, heldMessages.messageCount());
+    scheduler.addArrivedMessages(messages, bufferedMessages.messageCount());
   }
 
   /**
@@ -167,7 +167,7 @@ public final class DeliveryDispatcher {
     } else if (TopicGrowthMarkerWriter.isSealOrFence(value)) {
       TopicGrowthMarkerWriter.parseFinalLaneCount(value)
           .ifPresent(count -> wrongLaneDetector.onFinalSeal(delivery.lane(), count));
-      AssignedLaneState lane = heldMessages.getOrCreateLane(delivery.lane());
+      AssignedLaneState lane = bufferedMessages.getOrCreateLane(delivery.lane());
       if (Fence.read(value, delivery.lane()).isEmpty()) {
         lane.onSealArrived();
       } else {
@@ -198,8 +198,8 @@ public final class DeliveryDispatcher {
   private void passOver(Delivery delivery, Received message, ProcessingOutcome outcome) {
     InFlightMessage inFlight =
         new InFlightMessage(
-            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
-    heldMessages.addArrived(inFlight);
+            delivery, bufferedMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
+    bufferedMessages.addArrived(inFlight);
     inFlight.finish(outcome);
   }
 
@@ -208,15 +208,15 @@ public final class DeliveryDispatcher {
         || ReplayRestriction.isReplayOf(spec.group(), message);
   }
 
-  private InFlightMessage addToHeldMessages(Delivery delivery, Received message) {
+  private InFlightMessage addToBufferedMessages(Delivery delivery, Received message) {
 
     InFlightMessage inFlight =
         new InFlightMessage(
-            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
+            delivery, bufferedMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
     wrongLaneDetector.reportIfMisplaced(delivery, message, subscription);
     inFlight.attempts.setDeliveriesWithoutCall(
         earlierDeliveries.takeDeliveriesWithoutCall(delivery));
-    heldMessages.addArrived(inFlight);
+    bufferedMessages.addArrived(inFlight);
     if (meters.isEnabled()) {
       inFlight.arrivalNanos = System.nanoTime();
       meters.countIfRedelivered(delivery.attempt());

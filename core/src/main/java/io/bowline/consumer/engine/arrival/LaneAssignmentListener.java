@@ -27,7 +27,7 @@ public final class LaneAssignmentListener implements LaneListener {
 
   private final SubscriptionSpec spec;
   private final ArrivalSettings settings;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final GapTracker gapTracker;
   private final WrongLaneDetector misplacedMessages;
   private final ConsumerMeters meters;
@@ -57,14 +57,14 @@ public final class LaneAssignmentListener implements LaneListener {
       ConsumerMeters meters,
       StoreOutageDetector storeOutageDetector,
       ConsumerHealthMonitor healthMonitor,
-      ConsumerMessageBuffer heldMessages,
+      ConsumerMessageBuffer bufferedMessages,
       GapTracker gapTracker,
       WrongLaneDetector misplacedMessages,
       Supplier<LaneDrainer> drainer) {
     this.misplacedMessages = misplacedMessages;
     this.spec = spec;
     this.settings = settings;
-    this.heldMessages = heldMessages;
+    this.bufferedMessages = bufferedMessages;
     this.gapTracker = gapTracker;
     this.meters = meters;
     this.storeOutageDetector = storeOutageDetector;
@@ -95,7 +95,7 @@ public final class LaneAssignmentListener implements LaneListener {
   public void revoking(Set<Integer> lanes) {
     Duration rest = drainer.get().finishBeforeLeaving(lanes::contains, settings.leaveWithin());
     ownedLanes.removeAll(lanes);
-    List<AssignedLaneState> leaving = heldMessages.removeLanes(lanes);
+    List<AssignedLaneState> leaving = bufferedMessages.removeLanes(lanes);
     drainer.get().settleUntilIdle(leaving, rest);
     gapTracker.onLanesRevoked(lanes);
     meters.countRevokedLanes(lanes.size());
@@ -108,7 +108,7 @@ public final class LaneAssignmentListener implements LaneListener {
       return;
     }
     ownedLanes.removeAll(lanes);
-    heldMessages.removeLanes(lanes);
+    bufferedMessages.removeLanes(lanes);
     gapTracker.forgetLanes(lanes);
     meters.countLostLanes(lanes.size());
     if (storeOutageDetector.healthReason().isEmpty()) { // health reports a lost store itself

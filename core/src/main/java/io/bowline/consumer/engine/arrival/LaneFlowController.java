@@ -23,7 +23,7 @@ public final class LaneFlowController implements IntUnaryOperator {
   /** The least that one lane reads ahead, however many there are. */
   private static final int MIN_READ_AHEAD_PER_LANE = 16;
 
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final int maxMessages;
 
   private final IntSupplier concurrency;
@@ -57,12 +57,12 @@ public final class LaneFlowController implements IntUnaryOperator {
    * @param maxBatchSize the most messages of one call of the handler
    */
   public LaneFlowController(
-      ConsumerMessageBuffer heldMessages,
+      ConsumerMessageBuffer bufferedMessages,
       int maxMessages,
       long maxBytes,
       IntSupplier concurrency,
       int maxBatchSize) {
-    this.heldMessages = heldMessages;
+    this.bufferedMessages = bufferedMessages;
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
     this.effectiveMaxBytes = maxBytes;
@@ -78,7 +78,8 @@ public final class LaneFlowController implements IntUnaryOperator {
    */
   public void limitBytes(long newMaxBytes) {
     effectiveMaxBytes =
-        Math.max(newMaxBytes, Math.min(effectiveMaxBytes, heldMessages.bytes() + newMaxBytes / 2));
+        Math.max(
+            newMaxBytes, Math.min(effectiveMaxBytes, bufferedMessages.bytes() + newMaxBytes / 2));
     if (newMaxBytes != maxBytes) {
       maxBytes = newMaxBytes;
       byteQuotas = new LaneMemoryQuotas(newMaxBytes);
@@ -105,7 +106,7 @@ public final class LaneFlowController implements IntUnaryOperator {
     messagesToFinishBeforeResume = 0;
     pausedLaneRanEmpty = false;
     if (topicLaneCount > 0) {
-      recomputePerLane(Math.max(topicLaneCount, heldMessages.allLanes().size()));
+      recomputePerLane(Math.max(topicLaneCount, bufferedMessages.allLanes().size()));
     } else {
       recomputeForCombinedLanes();
     }
@@ -118,7 +119,7 @@ public final class LaneFlowController implements IntUnaryOperator {
     busyLaneCount = 0;
     runningCalls = 0;
     long most = 0;
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       messageQuotas.addLaneUsage(lane.messageCount);
       byteQuotas.addLaneUsage(lane.bytes);
       runningCalls += lane.runningCount();
@@ -128,13 +129,13 @@ public final class LaneFlowController implements IntUnaryOperator {
     // A lane that has overshot by a poll of very large messages does not stop the others.
     totalFreeMessageSlots =
         remainingCapacity(
-            heldMessages.bytes() - (laneCount == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+            bufferedMessages.bytes() - (laneCount == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       updateLaneCapacity(lane, lane.runningCount(), lane.waitingKeyCount());
       lanesWithRoom += lane.roomForMessages > 0 ? 1 : 0;
     }
     updateLaneCapacity(laneWithoutArrivals, 0, 0);
-    if (lanesWithRoom == 0 && heldMessages.allLanes().size() == laneCount) {
+    if (lanesWithRoom == 0 && bufferedMessages.allLanes().size() == laneCount) {
       totalFreeMessageSlots = 0;
     }
   }
@@ -145,19 +146,19 @@ public final class LaneFlowController implements IntUnaryOperator {
     busyLaneCount = 1;
     runningCalls = 0;
     int waiting = 0;
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       runningCalls += lane.runningCount();
       waiting += lane.waitingKeyCount();
     }
     allLanesCombined.wasFullSinceHealthCheck = false;
-    allLanesCombined.messageCount = heldMessages.messageCount();
-    allLanesCombined.bytes = heldMessages.bytes();
-    totalFreeMessageSlots = remainingCapacity(heldMessages.bytes());
+    allLanesCombined.messageCount = bufferedMessages.messageCount();
+    allLanesCombined.bytes = bufferedMessages.bytes();
+    totalFreeMessageSlots = remainingCapacity(bufferedMessages.bytes());
     updateLaneCapacity(allLanesCombined, runningCalls, waiting);
     totalFreeMessageSlots = allLanesCombined.roomForMessages;
     laneWithoutArrivals.roomForMessages = totalFreeMessageSlots;
-    lanesWithRoom = totalFreeMessageSlots > 0 ? heldMessages.allLanes().size() : 0;
-    for (AssignedLaneState lane : heldMessages.allLanes()) {
+    lanesWithRoom = totalFreeMessageSlots > 0 ? bufferedMessages.allLanes().size() : 0;
+    for (AssignedLaneState lane : bufferedMessages.allLanes()) {
       lane.roomForMessages = totalFreeMessageSlots;
       lane.wasFullSinceHealthCheck |= allLanesCombined.wasFullSinceHealthCheck;
       lane.wasPaused |= totalFreeMessageSlots == 0;
@@ -166,16 +167,16 @@ public final class LaneFlowController implements IntUnaryOperator {
 
   /** How many messages fit into the limits of the whole consumer. */
   public int remainingCapacity() {
-    return Math.min(MAX_POLL_MESSAGES, remainingCapacity(heldMessages.bytes()));
+    return Math.min(MAX_POLL_MESSAGES, remainingCapacity(bufferedMessages.bytes()));
   }
 
   private int remainingCapacity(long usedBytes) {
-    if (heldMessages.messageCount() > 0 && usedBytes >= effectiveMaxBytes) {
+    if (bufferedMessages.messageCount() > 0 && usedBytes >= effectiveMaxBytes) {
       return 0;
     }
     long byBytes =
-        Math.max(1, (effectiveMaxBytes - usedBytes) / heldMessages.largestRecentMessageBytes());
-    return (int) Math.max(0, Math.min(maxMessages - heldMessages.messageCount(), byBytes));
+        Math.max(1, (effectiveMaxBytes - usedBytes) / bufferedMessages.largestRecentMessageBytes());
+    return (int) Math.max(0, Math.min(maxMessages - bufferedMessages.messageCount(), byBytes));
   }
 
   private void updateLaneCapacity(
@@ -196,7 +197,7 @@ public final class LaneFlowController implements IntUnaryOperator {
     long size =
         lane.largestRecentMessageBytes > 0
             ? lane.largestRecentMessageBytes
-            : heldMessages.largestRecentMessageBytes();
+            : bufferedMessages.largestRecentMessageBytes();
     long atOnce =
         Math.min(
             messageQuotas.availableInOnePoll(lane.messageCount),
@@ -214,7 +215,7 @@ public final class LaneFlowController implements IntUnaryOperator {
     long wanted =
         Math.max(
             hungry ? ahead : ahead - unfinished,
-            readAheadMessages - heldMessages.unfinishedCount());
+            readAheadMessages - bufferedMessages.unfinishedCount());
     long room = 0;
     if (totalFreeMessageSlots > 0 && Math.min(free, wanted) >= worth) {
       room = Math.min(wanted, atOnce);
@@ -245,7 +246,7 @@ public final class LaneFlowController implements IntUnaryOperator {
   /** How many more messages this lane may take. */
   @Override
   public int applyAsInt(int lane) {
-    AssignedLaneState known = heldMessages.findLane(lane);
+    AssignedLaneState known = bufferedMessages.findLane(lane);
     return known == null || known.largestRecentMessageBytes == 0
         ? laneWithoutArrivals.roomForMessages
         : known.roomForMessages;
@@ -255,8 +256,8 @@ public final class LaneFlowController implements IntUnaryOperator {
   public boolean areAllPaused(int assignedLaneCount) {
     return totalFreeMessageSlots == 0
         || (lanesWithRoom == 0
-            && heldMessages.messageCount() > 0
-            && heldMessages.allLanes().size() >= assignedLaneCount);
+            && bufferedMessages.messageCount() > 0
+            && bufferedMessages.allLanes().size() >= assignedLaneCount);
   }
 
   /** Whether a lane is paused while its handlers work, so that it will soon have room. */
@@ -276,7 +277,7 @@ public final class LaneFlowController implements IntUnaryOperator {
 
   /** Whether a lane has had room all the time since this was last asked about it. */
   public boolean getAndResetStayedUnpaused(int lane) {
-    AssignedLaneState known = heldMessages.findLane(lane);
+    AssignedLaneState known = bufferedMessages.findLane(lane);
     if (known == null) {
       return true;
     }

@@ -22,13 +22,13 @@ public record SubscriptionState(
     Optional<Prefetching> prefetching,
     boolean holdsLanesAlone,
     LaneAssignmentListener assignments,
-    ConsumerMessageBuffer heldMessages,
+    ConsumerMessageBuffer bufferedMessages,
     LaneFlowController laneFlowControl,
     GapTracker gapTracker) {
   public SubscriptionState(
       Subscription subscription,
       LaneAssignmentListener assignments,
-      ConsumerMessageBuffer heldMessages,
+      ConsumerMessageBuffer bufferedMessages,
       LaneFlowController laneFlowControl,
       GapTracker gapTracker) {
     this(
@@ -37,7 +37,7 @@ public record SubscriptionState(
         subscription.capability(Prefetching.class),
         subscription.holdsLanesAlone(),
         assignments,
-        heldMessages,
+        bufferedMessages,
         laneFlowControl,
         gapTracker);
   }

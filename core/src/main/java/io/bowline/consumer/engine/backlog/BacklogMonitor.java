@@ -149,7 +149,7 @@ public final class BacklogMonitor {
       }
       String trouble = failure.getClass().getName() + ": " + failure.getMessage();
       latestView =
-          BacklogView.unknown(trouble, seen.heldMessageCount(), Optional.of(clock.instant()));
+          BacklogView.unknown(trouble, seen.bufferedMessageCount(), Optional.of(clock.instant()));
     }
     backlogMessages = answer == null ? Double.NaN : answer.messages();
     if (answer != null) {

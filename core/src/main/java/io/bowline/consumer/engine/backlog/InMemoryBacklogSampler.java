@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
-import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.BufferedLane;
 import io.bowline.backlog.engine.WorkSum;
 import io.bowline.consumer.engine.health.OldestMessageAge;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
@@ -30,12 +30,12 @@ public final class InMemoryBacklogSampler {
    * @param acknowledgedCount how many messages were acknowledged since the start
    */
   record BacklogSnapshot(
-      Map<Integer, HeldLane> lanes,
+      Map<Integer, BufferedLane> lanes,
       int ownedLaneCount,
       long acknowledgedCount,
       WorkSum handlerLoadSums) {
-    int heldMessageCount() {
-      return lanes.values().stream().mapToInt(HeldLane::messages).sum();
+    int bufferedMessageCount() {
+      return lanes.values().stream().mapToInt(BufferedLane::messages).sum();
     }
   }
 
@@ -54,11 +54,11 @@ public final class InMemoryBacklogSampler {
    * @param settledCount how many messages the current subscription has acknowledged
    */
   public void sampleBacklog(ConsumerMessageBuffer held, int ownedLaneCount, long settledCount) {
-    Map<Integer, HeldLane> lanes = new HashMap<>();
+    Map<Integer, BufferedLane> lanes = new HashMap<>();
     for (AssignedLaneState lane : held.allLanes()) {
       lanes.put(
           lane.lane,
-          new HeldLane(lane.messageCount, OldestMessageAge.createdAtMillis(lane.oldest())));
+          new BufferedLane(lane.messageCount, OldestMessageAge.createdAtMillis(lane.oldest())));
     }
     BacklogSnapshot last = snapshot;
     long fresh =

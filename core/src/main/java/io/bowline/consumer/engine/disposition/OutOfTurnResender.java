@@ -78,7 +78,7 @@ public final class OutOfTurnResender {
   }
 
   private static boolean isBlockingNewLanes(InFlightMessage message) {
-    return message.outOfTurn && !message.isDone() && message.lane.holdsUpNewLanes(message);
+    return message.outOfTurn && !message.isDone() && message.lane.delaysNewLanes(message);
   }
 
   /** Sends the messages one at a time, so that none overtakes another whose copy is refused. */

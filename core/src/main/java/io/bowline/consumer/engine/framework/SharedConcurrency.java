@@ -94,7 +94,7 @@ public final class SharedConcurrency {
   public final class ConsumerPermits {
     private final Runnable wakeConsumer;
     private int offeredPermits;
-    private int heldPermits;
+    private int takenPermits;
 
     private ConsumerPermits(Runnable wakeConsumer) {
       this.wakeConsumer = wakeConsumer;
@@ -123,7 +123,7 @@ public final class SharedConcurrency {
         } else {
           freePermits--;
         }
-        heldPermits++;
+        takenPermits++;
         return true;
       }
     }
@@ -153,8 +153,8 @@ public final class SharedConcurrency {
     /** Returns a permit. */
     public void release() {
       synchronized (SharedConcurrency.this) {
-        if (heldPermits > 0) {
-          heldPermits--;
+        if (takenPermits > 0) {
+          takenPermits--;
           offerPermitToNextWaiter(nanoClock.getAsLong());
         }
       }
@@ -164,7 +164,7 @@ public final class SharedConcurrency {
     public void releaseAllAndLeave() {
       synchronized (SharedConcurrency.this) {
         waitingConsumers.remove(this);
-        while (heldPermits > 0) {
+        while (takenPermits > 0) {
           release();
         }
       }

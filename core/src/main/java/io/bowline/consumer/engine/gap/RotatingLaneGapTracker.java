@@ -25,7 +25,7 @@ public final class RotatingLaneGapTracker {
   private final Subscription subscription;
   private final GapDetector detector;
   private final GapProgressSaver claims;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
 
   /** The lanes from which the current poll has delivered messages. */
   private final Set<Integer> lanesOfCurrentBatch = new HashSet<>();
@@ -37,11 +37,11 @@ public final class RotatingLaneGapTracker {
       Subscription subscription,
       GapDetector detector,
       GapProgressSaver claims,
-      ConsumerMessageBuffer heldMessages) {
+      ConsumerMessageBuffer bufferedMessages) {
     this.subscription = subscription;
     this.detector = detector;
     this.claims = claims;
-    this.heldMessages = heldMessages;
+    this.bufferedMessages = bufferedMessages;
   }
 
   /**
@@ -91,7 +91,7 @@ public final class RotatingLaneGapTracker {
       return; // no other member had the lane in between
     }
     restoreDetectorState(claim, inPart, processedUnsaved, nowMillis);
-    for (InFlightMessage inFlight = heldMessages.getOrCreateLane(lane).oldest();
+    for (InFlightMessage inFlight = bufferedMessages.getOrCreateLane(lane).oldest();
         inFlight != null;
         inFlight = inFlight.nextInLane) {
       repeatArrivalInDetector(inFlight, nowMillis);

@@ -184,7 +184,7 @@ final class BlockedLaneDetector {
     }
     keyLastHeldNanos.keySet().retainAll(lanesWithFilledBatches.keySet());
     lanesWithFilledBatches.forEach((lane, followed) -> {
-      if (!keyLastHeldNanos.containsKey(lane) || lane.holdsMessageOfKey(followed.key)) {
+      if (!keyLastHeldNanos.containsKey(lane) || lane.hasMessageOfKey(followed.key)) {
         keyLastHeldNanos.put(lane, nowNanos);
       }
     });

@@ -73,7 +73,7 @@ final class ConsumerHealthEvaluator {
     List<String> stuck = new ArrayList<>();
     List<String> degraded = new ArrayList<>();
     addBlockedDeliveryReasons(snapshot, nowNanos, degraded);
-    addHeldMessageReasons(snapshot.heldMessages(), nowNanos, stuck, degraded);
+    addBufferedMessageReasons(snapshot.bufferedMessages(), nowNanos, stuck, degraded);
     addPollingReasons(loop, nowNanos, stuck, degraded);
     addProgressReasons(snapshot, nowNanos, stuck, degraded);
     addCallFailureReasons(snapshot.recentCalls(), nowNanos, degraded);
@@ -131,7 +131,7 @@ final class ConsumerHealthEvaluator {
     }
   }
 
-  private void addHeldMessageReasons(
+  private void addBufferedMessageReasons(
       HealthSnapshot.InMemorySummary held,
       long nowNanos,
       List<String> stuckReasons,
@@ -240,9 +240,9 @@ final class ConsumerHealthEvaluator {
                   : ""));
     } else if (paused == null
         && postponed == null
-        && snapshot.heldMessages().unconfirmedDeadLetters() == 0) {
+        && snapshot.bufferedMessages().unconfirmedDeadLetters() == 0) {
       addStallReason(
-          snapshot.heldMessages(),
+          snapshot.bufferedMessages(),
           nowNanos - lastProgressNanos(snapshot),
           stuckReasons,
           degradedReasons);
@@ -327,7 +327,8 @@ final class ConsumerHealthEvaluator {
   private static long lastProgressNanos(HealthSnapshot snapshot) {
     long any =
         Math.max(
-            snapshot.pollLoop().lastSettledNanos(), snapshot.heldMessages().nonEmptySinceNanos());
+            snapshot.pollLoop().lastSettledNanos(),
+            snapshot.bufferedMessages().nonEmptySinceNanos());
     return Math.max(any, snapshot.gate().admittingSinceNanos());
   }
 }

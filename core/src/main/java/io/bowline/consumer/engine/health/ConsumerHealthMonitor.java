@@ -85,7 +85,7 @@ public final class ConsumerHealthMonitor {
   private volatile long lastPollNanos;
   private volatile long lastJoinAttemptNanos;
   private volatile long lastSettledNanos;
-  private volatile HealthSnapshot.InMemorySummary heldMessagesSnapshot =
+  private volatile HealthSnapshot.InMemorySummary bufferedMessagesSnapshot =
       HealthSnapshot.InMemorySummary.NOTHING;
 
   private volatile DeliveryObstacles deliveryObstacles = DeliveryObstacles.UNOBSTRUCTED;
@@ -99,8 +99,8 @@ public final class ConsumerHealthMonitor {
   /** Whether the messages in memory keep later ones from the other members of the group. */
   private volatile boolean blocksOtherMembers;
 
-  private volatile int heldMessageCount;
-  private volatile long heldBytes;
+  private volatile int bufferedMessageCount;
+  private volatile long bufferedBytes;
   private String subscriptionFailureText = "";
   private long settledCount;
   private long hasMessagesSinceNanos;
@@ -208,7 +208,7 @@ public final class ConsumerHealthMonitor {
   public int countMessagesBlockedByLock() {
     return lockWaits.hasWaits()
             && !gate.isPaused()
-            && (heldMessageCount > 0 || hasRetryStoreMessages.getAsBoolean())
+            && (bufferedMessageCount > 0 || hasRetryStoreMessages.getAsBoolean())
         ? lockWaits.countBlockedMessages(nanoClock.getAsLong())
         : 0;
   }
@@ -241,7 +241,7 @@ public final class ConsumerHealthMonitor {
     return consecutiveFailures.get() > 0
         && latest.failedStoreName != null
         && !gate.isPaused()
-        && (heldMessageCount > 0
+        && (bufferedMessageCount > 0
             || (hasRetryStoreMessages.getAsBoolean()
                 && nanoClock.getAsLong() - latest.atNanos < STORED_FAILURE_MEMORY_NANOS));
   }
@@ -253,7 +253,7 @@ public final class ConsumerHealthMonitor {
   public boolean isHeldBackByCircuit() {
     return gate.isCircuitOpen()
         && !gate.isPaused()
-        && (heldMessageCount > 0 || hasRetryStoreMessages.getAsBoolean());
+        && (bufferedMessageCount > 0 || hasRetryStoreMessages.getAsBoolean());
   }
 
   /** Whether the message with this id kept its lane from taking more messages at the last check. */
@@ -282,7 +282,7 @@ public final class ConsumerHealthMonitor {
               + " messages all became dead letters, because their keys are parked. Fix the cause,"
               + " and unpark the keys");
     }
-    if (blocksOtherMembers && heldMessageCount > 0 && gateState().openCircuit() != null) {
+    if (blocksOtherMembers && bufferedMessageCount > 0 && gateState().openCircuit() != null) {
       reasons.add(
           "if its group is orderly, its open circuit keeps queues from the other members. If only"
               + " this instance fails, stop it");
@@ -317,8 +317,8 @@ public final class ConsumerHealthMonitor {
       settledCount = settledSoFar;
       lastSettledNanos = now;
     }
-    heldMessageCount = memory.messageCount();
-    heldBytes = memory.bytes();
+    bufferedMessageCount = memory.messageCount();
+    bufferedBytes = memory.bytes();
     if (fresh || memory.messageCount() == 0) {
       hasMessagesSinceNanos = now;
     }
@@ -335,7 +335,7 @@ public final class ConsumerHealthMonitor {
       consecutiveFailures.set(0);
     }
     messageScan.watchRunningOfRemovedLanes(memory.takeRunningOfRemovedLanes());
-    heldMessagesSnapshot =
+    bufferedMessagesSnapshot =
         messageScan.scanMessages(
             memory, runningRetryStoreMessages.get(), hasMessagesSinceNanos, now);
     waitForContestedRow = messageScan.findWaitForContestedRow();
@@ -393,13 +393,13 @@ public final class ConsumerHealthMonitor {
   }
 
   /** How many messages were in memory after the polling thread's last iteration. */
-  public int heldMessageCount() {
-    return heldMessageCount;
+  public int bufferedMessageCount() {
+    return bufferedMessageCount;
   }
 
   /** The bytes of the messages in memory, with keys and headers. */
-  public long heldBytes() {
-    return heldBytes;
+  public long bufferedBytes() {
+    return bufferedBytes;
   }
 
   public void onLanesLost() {
@@ -429,9 +429,9 @@ public final class ConsumerHealthMonitor {
   private void clearInMemoryMessageState() {
     waitForContestedRow = null;
     deliveryObstacles = DeliveryObstacles.UNOBSTRUCTED;
-    heldMessagesSnapshot = HealthSnapshot.InMemorySummary.NOTHING;
-    heldMessageCount = 0;
-    heldBytes = 0;
+    bufferedMessagesSnapshot = HealthSnapshot.InMemorySummary.NOTHING;
+    bufferedMessageCount = 0;
+    bufferedBytes = 0;
     settledCount = 0;
   }
 
@@ -496,7 +496,7 @@ public final class ConsumerHealthMonitor {
                 lastJoinAttemptNanos,
                 lastSettledNanos,
                 pollFailureText),
-            heldMessagesSnapshot,
+            bufferedMessagesSnapshot,
             new HealthSnapshot.RecentCalls(
                 consecutiveFailures.get(),
                 latest.failureClassName,
@@ -518,7 +518,7 @@ public final class ConsumerHealthMonitor {
     CallAdmissionGate.State state = gate.state();
     boolean idle =
         consecutiveFailures.get() == 0
-            && heldMessageCount == 0
+            && bufferedMessageCount == 0
             && !hasRetryStoreMessages.getAsBoolean();
     return idle
         ? new CallAdmissionGate.State(state.pause(), null, state.admittingSinceNanos())

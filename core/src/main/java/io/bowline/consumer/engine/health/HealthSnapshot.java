@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a consumer at one moment; times are nanoseconds of one clock.
  *
  * @param pollLoop its polling
- * @param heldMessages what is in memory
+ * @param bufferedMessages what is in memory
  * @param recentCalls the latest calls of its handler
  * @param gate whether calls may start
  * @param externalReasons what is wrong with the broker's connections and the stores, a sentence
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record HealthSnapshot(
     PollLoopState pollLoop,
-    InMemorySummary heldMessages,
+    InMemorySummary bufferedMessages,
     RecentCalls recentCalls,
     CallAdmissionGate.State gate,
     List<String> externalReasons,

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * thread, read by any.
  */
 public final class OldestMessageAge {
-  private static final long NOTHING_HELD = Long.MAX_VALUE;
+  private static final long NOTHING_BUFFERED = Long.MAX_VALUE;
   private static final long UNKNOWN_CREATION_TIME = Long.MIN_VALUE;
 
   private final Clock clock;
 
   /** When the oldest message was created, in milliseconds since 1970. */
-  private volatile long oldestCreatedAtMillis = NOTHING_HELD;
+  private volatile long oldestCreatedAtMillis = NOTHING_BUFFERED;
 
   OldestMessageAge(Clock clock) {
     this.clock = clock;
@@ -30,7 +30,7 @@ public final class OldestMessageAge {
 
   /** Finds the oldest of the messages that are now in memory. */
   void findOldestMessage(ConsumerMessageBuffer held) {
-    long oldest = NOTHING_HELD;
+    long oldest = NOTHING_BUFFERED;
     boolean known = false;
     for (AssignedLaneState lane : held.allLanes()) {
       OptionalLong time = createdAtMillis(lane.oldest());
@@ -57,7 +57,7 @@ public final class OldestMessageAge {
   /** The age of the oldest message; 0 if nothing is held, NaN if it is unknown. */
   double ageSeconds() {
     long time = oldestCreatedAtMillis;
-    if (time == NOTHING_HELD) {
+    if (time == NOTHING_BUFFERED) {
       return 0;
     }
     return time == UNKNOWN_CREATION_TIME

@@ -93,7 +93,7 @@ public final class DedupeClaimTracker {
     if (handledButUnrecordedMessages.contains(inFlight)) {
       return false;
     }
-    releaseHeldClaim(inFlight); // of a call that was broken off
+    releaseOwnedClaim(inFlight); // of a call that was broken off
     Answer answer = claim(inFlight);
     if (answer instanceof Answer.Mine) {
       if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
@@ -158,7 +158,7 @@ public final class DedupeClaimTracker {
     if (ofContent instanceof Answer.Done && !isInDoubt(inFlight, contentId)) {
       return own;
     }
-    releaseHeldClaim(inFlight);
+    releaseOwnedClaim(inFlight);
     if (ofContent instanceof Answer.Done) {
       throw new Unprocessable(FurtherIds.describeDoubt(message));
     }
@@ -227,7 +227,7 @@ public final class DedupeClaimTracker {
       return failure;
     }
     if (failure != null || handlersStopped.getAsBoolean()) {
-      releaseHeldClaim(inFlight);
+      releaseOwnedClaim(inFlight);
       return failure;
     }
     handledButUnrecordedMessages.add(inFlight);
@@ -258,7 +258,7 @@ public final class DedupeClaimTracker {
         store.lease());
   }
 
-  private void releaseHeldClaim(InFlightMessage inFlight) {
+  private void releaseOwnedClaim(InFlightMessage inFlight) {
     Stream.of(contentClaimsByMessage.remove(inFlight), claimsByMessage.remove(inFlight))
         .flatMap(Stream::ofNullable)
         .forEach(claim -> releaseClaim(inFlight, claim));

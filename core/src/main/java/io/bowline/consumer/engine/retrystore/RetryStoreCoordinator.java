@@ -138,7 +138,7 @@ public final class RetryStoreCoordinator
     // awaited message arrives. But the awaited message may be in a newly added lane, which
     // starts only when the early one has been stored and acknowledged.
     return failure instanceof OutOfTurn
-        ? front.lane.holdsUpNewLanes(front) && parts.settings().acceptsNewKeys()
+        ? front.lane.delaysNewLanes(front) && parts.settings().acceptsNewKeys()
         : parts.settings().isLongEnoughToStore(delay);
   }
 

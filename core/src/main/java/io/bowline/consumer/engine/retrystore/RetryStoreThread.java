@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.retrystore;
 
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -56,7 +56,7 @@ final class RetryStoreThread {
             .machine()
             .pool(
                 1,
-                new LeaseHolder()
+                new LeaseOwner()
                     .markThreads(Threads.daemonFactory("bowline-retrystore-" + parts.group())),
                 new ThreadPoolExecutor.DiscardPolicy());
     pool.execute(() -> {

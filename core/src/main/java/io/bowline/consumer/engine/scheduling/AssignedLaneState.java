@@ -178,7 +178,7 @@ public final class AssignedLaneState {
   }
 
   /** Whether a message with this order key is not acknowledged. */
-  public boolean holdsMessageOfKey(String orderKey) {
+  public boolean hasMessageOfKey(String orderKey) {
     for (InFlightMessage held = oldest; held != null; held = held.nextInLane) {
       if (orderKey.equals(held.delivery.orderKey())) {
         return true;
@@ -239,7 +239,7 @@ public final class AssignedLaneState {
    * Whether newly added lanes wait for this message, because it arrived before the seal record that
    * marks where keys move to them.
    */
-  public boolean holdsUpNewLanes(InFlightMessage inFlight) {
+  public boolean delaysNewLanes(InFlightMessage inFlight) {
     return arrivalsBeforeSeal > 0 && inFlight.arrivalNumber <= arrivalsBeforeSeal;
   }
 

@@ -54,7 +54,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
   private final ConsumerMeters meters;
   private final RedeliveryTracker earlierDeliveries;
   private final SubscriptionState subscriptionState;
-  private final ConsumerMessageBuffer heldMessages;
+  private final ConsumerMessageBuffer bufferedMessages;
   private final GapTracker gapTracker;
   private final UnacknowledgedCommits unacknowledgedCommits;
   private final @Nullable CommitPostponing postponedCommits;
@@ -106,7 +106,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
     this.meters = meters;
     this.earlierDeliveries = earlierDeliveries;
     this.subscriptionState = subscriptionState;
-    this.heldMessages = subscriptionState.heldMessages();
+    this.bufferedMessages = subscriptionState.bufferedMessages();
     this.gapTracker = subscriptionState.gapTracker();
     this.unacknowledgedCommits = gapTracker.unacknowledgedCommits();
     this.mayPostponeAcknowledgements = settings.postponesCommits();
@@ -158,18 +158,18 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
 
   /** Waits for so many messages to finish, and settles; false if the time ran out before that. */
   public boolean awaitFinishedAndSettle(int awaitedCount, Duration timeout) {
-    int before = heldMessages.unfinishedCount();
+    int before = bufferedMessages.unfinishedCount();
     GapSaveMode saving = chooseGapSaveMode();
     if (saving == GapSaveMode.IN_BACKGROUND && before == 0) {
-      int unsaved = heldMessages.messageCount();
+      int unsaved = bufferedMessages.messageCount();
       settleFinishedMessages(null, GapSaveMode.NOW); // only a save can make room
-      if (heldMessages.messageCount() < unsaved) {
+      if (bufferedMessages.messageCount() < unsaved) {
         return true;
       }
     }
     settleFinishedMessages(
         finishedMessages.awaitAndTakeAll(machine, awaitedCount, timeout), saving);
-    return before - heldMessages.unfinishedCount() >= awaitedCount;
+    return before - bufferedMessages.unfinishedCount() >= awaitedCount;
   }
 
   private GapSaveMode chooseGapSaveMode() {
@@ -177,7 +177,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
       return GapSaveMode.LATER;
     }
     return !subscriptionState.isPrefetching()
-            && heldMessages.messageCount() >= BACKGROUND_SAVE_MIN_MESSAGES
+            && bufferedMessages.messageCount() >= BACKGROUND_SAVE_MIN_MESSAGES
         ? GapSaveMode.IN_BACKGROUND
         : GapSaveMode.NOW;
   }
@@ -193,11 +193,11 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
             .prefetching()
             .map(ahead ->
                 canWait
-                    && heldMessages.lanesAwaitingGapStore().stream()
+                    && bufferedMessages.lanesAwaitingGapStore().stream()
                         .allMatch(ahead::hasSparePrefetch))
             .orElse(true)
-        && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
-        && heldMessages.bytes() < memoryShare.currentLimitBytes() / 4;
+        && bufferedMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
+        && bufferedMessages.bytes() < memoryShare.currentLimitBytes() / 4;
   }
 
   /** An inbox may be unable to recognize another client's message, which has no stamp. */
@@ -214,7 +214,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
         inFlight = inFlight.takeNextFinished()) {
       if (gapTracker.savesBeforeAcknowledging()) {
         gapTracker.onMessageProcessed(inFlight);
-        heldMessages.countAsAwaitingGapStore(inFlight);
+        bufferedMessages.countAsAwaitingGapStore(inFlight);
         hasUrgentMessage |= !isHarmlessToRedeliver(inFlight);
       } else {
         acknowledgeAndRelease(inFlight);
@@ -229,7 +229,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
               && !gapTracker.saveInBackground())) {
         gapTracker.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
       }
-      hasUrgentMessage &= heldMessages.unfinishedCount() < heldMessages.messageCount();
+      hasUrgentMessage &= bufferedMessages.unfinishedCount() < bufferedMessages.messageCount();
     }
   }
 
@@ -253,7 +253,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
           inFlight.message);
     }
     unacknowledgedCommits.onSettled(inFlight);
-    heldMessages.removeSettled(inFlight);
+    bufferedMessages.removeSettled(inFlight);
   }
 
   /**

@@ -277,7 +277,7 @@ public final class HandlerCompatibilityCheck {
   }
 
   /** Whether the handler is known to run in the transaction of an inbox or version guard. */
-  public boolean holdsConnectionDuringCalls() {
+  public boolean keepsConnectionDuringCalls() {
     return !deregistrations.isEmpty();
   }
 

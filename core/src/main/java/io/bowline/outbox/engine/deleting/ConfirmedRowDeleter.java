@@ -62,11 +62,11 @@ public final class ConfirmedRowDeleter {
     /**
      * Called when the deleting transaction has ended.
      *
-     * @param stillHoldsLease whether this relay still has the lane; if not, nothing was deleted
+     * @param stillOwnsLease whether this relay still has the lane; if not, nothing was deleted
      * @param failure of the store, after which it is unknown whether the messages were deleted;
      *     null for none
      */
-    void onDeletionEnded(boolean stillHoldsLease, @Nullable Throwable failure);
+    void onDeletionEnded(boolean stillOwnsLease, @Nullable Throwable failure);
   }
 
   public synchronized void add(LaneDeletion confirmedRowsOfLane) {

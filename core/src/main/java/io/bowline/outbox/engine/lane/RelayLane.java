@@ -301,15 +301,15 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     readPlanner.skipStalledGroups(found, relay.memory().isFull(), now);
   }
 
-  private void finishReleaseIfIdle(@Nullable LaneLease heldLease) {
+  private void finishReleaseIfIdle(@Nullable LaneLease ownedLease) {
     if (releasingLease && queue.confirmedRows().isDeleting()) {
       relay.rowDeleter().deleteWithoutDelay();
     } else if (releasingLease && queue.keysInFlight() == 0) {
       dropUnsentRowsFromMemory();
       try {
-        if (heldLease != null) {
+        if (ownedLease != null) {
           lease = null;
-          relay.store().giveBack(List.of(heldLease));
+          relay.store().giveBack(List.of(ownedLease));
         }
       } finally {
         if (relayClosing) {
@@ -320,7 +320,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     }
   }
 
-  private void sendReadyRows(LaneLease heldLease) {
+  private void sendReadyRows(LaneLease ownedLease) {
     long now = relay.nowNanos();
     for (RelayDestination unknown : queue.destinationsAwaitingLookup()) {
       relay
@@ -328,7 +328,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
           .startLaneCountLookup(
               unknown, now, failure -> relay.log().logNotSent(lane, unknown, failure));
     }
-    while (relay.leaseValidity().isValid() && heldLease.equals(lease)) {
+    while (relay.leaseValidity().isValid() && ownedLease.equals(lease)) {
       List<OutboxRow> run = queue.takeRowsOfNextKey(now);
       if (run.isEmpty()) {
         return;
@@ -337,7 +337,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
           .sendDispatcher()
           .queueRowsForSending(
               this,
-              heldLease,
+              ownedLease,
               run,
               queue.destinationOfRow(run.getFirst().id()),
               threadsForCurrentLoad().batchSendExecutor());
@@ -361,11 +361,11 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   }
 
   /** Parks refused messages, and submits confirmed rows for deletion. */
-  private void parkRefusedAndDeleteConfirmed(LaneLease heldLease) {
+  private void parkRefusedAndDeleteConfirmed(LaneLease ownedLease) {
     for (RefusedRow one : queue.refusedRows()) {
       readPlanner.withdrawRequest(); // an earlier read could return later rows of the parked key
-      if (!relay.store().park(heldLease, one.row(), one.reason())) {
-        loseToOtherRelay(heldLease);
+      if (!relay.store().park(ownedLease, one.row(), one.reason())) {
+        loseToOtherRelay(ownedLease);
         return;
       }
       queue.removeParked(one);
@@ -376,8 +376,8 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     if (confirmed.hasRowsAwaitingDeletion()) {
       Map<Long, String> rows = confirmed.beginDeletion();
       ConfirmedRowDeleter.DeletionListener listener =
-          (held, failure) -> onDeletionEnded(heldLease, rows, held, failure);
-      relay.rowDeleter().add(new ConfirmedRowDeleter.LaneDeletion(heldLease, rows, listener));
+          (held, failure) -> onDeletionEnded(ownedLease, rows, held, failure);
+      relay.rowDeleter().add(new ConfirmedRowDeleter.LaneDeletion(ownedLease, rows, listener));
     }
     if (confirmed.isDeleting() && readPlanner.needsImmediateDeletion()) {
       relay.rowDeleter().deleteWithoutDelay();
@@ -385,15 +385,15 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   }
 
   private void onDeletionEnded(
-      LaneLease heldLease,
+      LaneLease ownedLease,
       Map<Long, String> rows,
-      boolean stillHoldsLease,
+      boolean stillOwnsLease,
       @Nullable Throwable failure) {
     pendingQueueUpdates.add(_ -> {
-      queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
+      queue.confirmedRows().endDeletion(rows, stillOwnsLease && failure == null);
       readPlanner.markRequestOutdated();
-      if (!stillHoldsLease) {
-        loseToOtherRelay(heldLease);
+      if (!stillOwnsLease) {
+        loseToOtherRelay(ownedLease);
       }
     });
     if (failure != null) {
@@ -406,8 +406,8 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
    * Drops the lease and the waiting rows of a lane that another relay has taken over. Messages sent
    * since the takeover may be sent twice, under the same ids.
    */
-  private void loseToOtherRelay(LaneLease heldLease) {
-    if (heldLease.equals(lease)) {
+  private void loseToOtherRelay(LaneLease ownedLease) {
+    if (ownedLease.equals(lease)) {
       lease = null;
       dropUnsentRowsFromMemory();
       relay.log().logLanesLostToOtherRelay(List.of(lane));

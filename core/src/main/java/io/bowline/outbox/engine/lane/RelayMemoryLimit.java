@@ -13,19 +13,19 @@ import java.util.function.LongSupplier;
 public final class RelayMemoryLimit {
   private static final int HEAP_DIVISOR = 8;
 
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final AtomicLong bufferedBytes = new AtomicLong();
   private final LongSupplier limitBytes;
 
   public RelayMemoryLimit(RelayProducer producer) {
-    this.limitBytes = producer.reserveMemory(HEAP_DIVISOR, heldBytes::get);
+    this.limitBytes = producer.reserveMemory(HEAP_DIVISOR, bufferedBytes::get);
   }
 
   /** Adds a change in the bytes that a lane holds; negative if the lane has freed some. */
   void add(long deltaBytes) {
-    heldBytes.addAndGet(deltaBytes);
+    bufferedBytes.addAndGet(deltaBytes);
   }
 
   public boolean isFull() {
-    return heldBytes.get() >= limitBytes.getAsLong();
+    return bufferedBytes.get() >= limitBytes.getAsLong();
   }
 }

@@ -98,7 +98,7 @@ public final class RelayLeaseCoordinator {
   /** When the last renewal that has ended began. */
   private volatile long lastFinishedRenewalStartNanos;
 
-  private volatile boolean everHeldLane;
+  private volatile boolean everOwnedLane;
   private volatile boolean closing;
   private volatile boolean stopped;
 
@@ -202,13 +202,13 @@ public final class RelayLeaseCoordinator {
     return relayCount <= 1;
   }
 
-  public boolean hasEverHeldLane() {
-    return everHeldLane;
+  public boolean hasEverOwnedLane() {
+    return everOwnedLane;
   }
 
   /** Peers that never left this relay a lane do not count, since they may be dead. */
   public boolean hasPeers() {
-    return !isLastRelay() && everHeldLane;
+    return !isLastRelay() && everOwnedLane;
   }
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
@@ -419,7 +419,7 @@ public final class RelayLeaseCoordinator {
   }
 
   private void grantLeases(List<LaneLease> leases) {
-    everHeldLane = true;
+    everOwnedLane = true;
     producer.lookUpLanesAgain();
     leases.forEach(lent -> lanes.get(lent.lane()).grantLease(lent));
   }

@@ -15,13 +15,13 @@ public record RelayRebalancePlan(int lanesToTake, int lanesToRelease) {
    * Computes how many lanes one relay must take or release to have an equal share.
    *
    * @param lanes the number of lanes
-   * @param heldLanes how many lanes this relay has and is not releasing
+   * @param ownedLanes how many lanes this relay has and is not releasing
    */
-  public static RelayRebalancePlan of(int lanes, int heldLanes, Standing standing) {
+  public static RelayRebalancePlan of(int lanes, int ownedLanes, Standing standing) {
     int relays = Math.max(1, standing.relays());
     int share = (lanes + relays - 1) / relays;
-    int give = Math.max(0, heldLanes - share);
-    int take = Math.max(0, Math.min(share - heldLanes, standing.free()));
+    int give = Math.max(0, ownedLanes - share);
+    int take = Math.max(0, Math.min(share - ownedLanes, standing.free()));
     return new RelayRebalancePlan(take, give);
   }
 }

@@ -22,14 +22,14 @@ import org.slf4j.LoggerFactory;
 public final class UncommittedSends {
   private static final Logger log = LoggerFactory.getLogger(UncommittedSends.class);
 
-  private static final ScopedValue<Map<String, HeldMessage>> BY_ID = ScopedValue.newInstance();
+  private static final ScopedValue<Map<String, StagedMessage>> BY_ID = ScopedValue.newInstance();
 
   private UncommittedSends() {}
 
   /** Runs all attempts of one transaction. */
   public static <T extends @Nullable Object, E extends Exception> T runAttempts(
       TransactionScope.Work<T, E> attempts) throws E {
-    Map<String, HeldMessage> uncommitted = new LinkedHashMap<>(0);
+    Map<String, StagedMessage> uncommitted = new LinkedHashMap<>(0);
     try {
       return ScopedValue.where(BY_ID, uncommitted).call(attempts::run);
     } finally {
@@ -38,14 +38,14 @@ public final class UncommittedSends {
   }
 
   /** The id of an equal message of an earlier attempt, unless this attempt uses it already. */
-  static Optional<String> findId(CommitSender sender, Message message, List<HeldMessage> held) {
+  static Optional<String> findId(CommitSender sender, Message message, List<StagedMessage> staged) {
     if (!BY_ID.isBound()) {
       return Optional.empty();
     }
     return BY_ID.get().values().stream()
         .filter(earlier -> earlier.sender().equals(sender) && areEqual(earlier.given(), message))
-        .map(HeldMessage::id)
-        .filter(id -> held.stream().noneMatch(one -> one.id().equals(id)))
+        .map(StagedMessage::id)
+        .filter(id -> staged.stream().noneMatch(one -> one.id().equals(id)))
         .findFirst();
   }
 
@@ -57,13 +57,13 @@ public final class UncommittedSends {
         && Arrays.equals(one.body(), other.body());
   }
 
-  static void recordCommitted(List<HeldMessage> messages) {
+  static void recordCommitted(List<StagedMessage> messages) {
     if (BY_ID.isBound()) {
       messages.forEach(message -> BY_ID.get().remove(message.id()));
     }
   }
 
-  static void recordUncommitted(List<HeldMessage> messages) {
+  static void recordUncommitted(List<StagedMessage> messages) {
     if (BY_ID.isBound()) {
       messages.forEach(message -> BY_ID.get().put(message.id(), message));
     } else {
@@ -71,7 +71,7 @@ public final class UncommittedSends {
     }
   }
 
-  private static void logWithoutCommit(Collection<HeldMessage> messages) {
+  private static void logWithoutCommit(Collection<StagedMessage> messages) {
     if (!messages.isEmpty()) {
       log.error(
           "The commit of a transaction has failed, or its outcome is unknown, but these messages"

@@ -10,7 +10,7 @@ public final class LaneWindowUsage {
   /** How many lanes its topic has. */
   volatile int topicLaneCount;
 
-  final MessageLoadCounter heldLoad = new MessageLoadCounter();
+  final MessageLoadCounter usedLoad = new MessageLoadCounter();
 
   /** What all lanes of the topic hold of the window's reserve. */
   final AtomicLong topicLoadInReserve;
@@ -39,12 +39,12 @@ public final class LaneWindowUsage {
   }
 
   public boolean isEmpty() {
-    return heldLoad.get() == 0;
+    return usedLoad.get() == 0;
   }
 
   /** Describes what the lane holds, for the message of a rejection. */
   public String describe() {
-    long load = heldLoad.get();
+    long load = usedLoad.get();
     return "lane %s of this topic holds %s messages and %s bytes"
         .formatted(lane, PackedMessageLoad.messages(load), PackedMessageLoad.bytes(load));
   }

@@ -143,7 +143,7 @@ public final class SendWindow {
     while (held >= 0
         && fitsWithin(held, bodyBytes, messagesOutsideReserve, bytesOutsideReserve())) {
       if (counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
-        share.heldLoad.add(load);
+        share.usedLoad.add(load);
         return EntryResult.ENTERED;
       }
       held = counts.get(ENTERED_LOAD_INDEX);
@@ -176,7 +176,7 @@ public final class SendWindow {
       lock.unlock();
     }
     for (SizedSend one : entrants.subList(0, count)) {
-      one.laneWindowUsage().heldLoad.add(PackedMessageLoad.ofOneMessage(one.size()));
+      one.laneWindowUsage().usedLoad.add(PackedMessageLoad.ofOneMessage(one.size()));
     }
     return count;
   }
@@ -194,7 +194,7 @@ public final class SendWindow {
         long held = counts.addAndGet(ENTERED_LOAD_INDEX, -counts.getAndSet(RELEASED_LOAD_INDEX, 0));
         EntryResult entry = decideEntry(held, share, size);
         if (entry.hasEntered() && counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
-          share.heldLoad.add(load);
+          share.usedLoad.add(load);
           if (entry == EntryResult.RESERVED && share.topicLoadInReserve.getAndAdd(load) == 0) {
             topicCountInReserve.incrementAndGet();
           }
@@ -242,7 +242,7 @@ public final class SendWindow {
     long free = limit - unit.applyAsLong(windowLoad);
     long wanted = unit.applyAsLong(PackedMessageLoad.ofOneMessage(size));
     long ofTopic = unit.applyAsLong(share.topicLoadInReserve.get());
-    return unit.applyAsLong(share.heldLoad.get())
+    return unit.applyAsLong(share.usedLoad.get())
             <= Math.min(limit / share.topicLaneCount, free) / 2
         && (ofTopic == 0
             || ofTopic + wanted <= (free - wanted) / Math.max(1, topicCountInReserve.get()));
@@ -277,7 +277,7 @@ public final class SendWindow {
    */
   public void leave(LaneWindowUsage share, int size, boolean usedReserve) {
     long load = PackedMessageLoad.ofOneMessage(size);
-    share.heldLoad.subtract(load);
+    share.usedLoad.subtract(load);
     if (usedReserve && share.topicLoadInReserve.addAndGet(-load) == 0) {
       topicCountInReserve.decrementAndGet();
     }

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.backlog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.BufferedLane;
 import io.bowline.backlog.engine.WorkSum;
 import io.bowline.consumer.engine.scheduling.Arrivals;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
@@ -54,12 +54,12 @@ class InMemoryBacklogSamplerTest {
     arrives(3, "a");
     arrives(5, "b");
     heldBacklog.sampleBacklog(held, 2, 0);
-    Map<Integer, HeldLane> expected =
+    Map<Integer, BufferedLane> expected =
         Map.of(
-            3, new HeldLane(2, OptionalLong.of(born.toEpochMilli())),
-            5, new HeldLane(1, OptionalLong.empty()));
+            3, new BufferedLane(2, OptionalLong.of(born.toEpochMilli())),
+            5, new BufferedLane(1, OptionalLong.empty()));
     assertEquals(expected, heldBacklog.snapshot().lanes());
-    assertEquals(3, heldBacklog.snapshot().heldMessageCount());
+    assertEquals(3, heldBacklog.snapshot().bufferedMessageCount());
     assertEquals(2, heldBacklog.snapshot().ownedLaneCount());
   }
 
@@ -79,6 +79,6 @@ class InMemoryBacklogSamplerTest {
     InMemoryBacklogSampler idle = new InMemoryBacklogSampler(false);
     idle.sampleBacklog(held, 2, 0);
     assertEquals(WorkSum.ZERO, idle.snapshot().handlerLoadSums());
-    assertEquals(1, idle.snapshot().heldMessageCount());
+    assertEquals(1, idle.snapshot().bufferedMessageCount());
   }
 }

@@ -8,7 +8,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.producer.engine.caller.HandlerSends;
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import io.bowline.producer.engine.warnings.FailedSendLog;
 import io.bowline.spring.BowlineSender;
 import io.bowline.spring.engine.transaction.append.SendsThroughOutbox;
@@ -78,7 +78,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   public CompletableFuture<Receipt> send(Message message) {
-    return HeldSends.runOrForbidCommit(() -> {
+    return StagedSends.runOrForbidCommit(() -> {
       SendsThroughOutbox joined = findOutboxOfTransaction().orElse(null);
       if (joined == null) {
         return sendAfterAppendedMessages(message);
@@ -94,7 +94,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   private Optional<SendsThroughOutbox> findOutboxOfTransaction() {
-    return HeldSends.findTransaction().flatMap(_ -> outbox.get()).filter(one -> one.canAppend());
+    return StagedSends.findTransaction().flatMap(_ -> outbox.get()).filter(one -> one.canAppend());
   }
 
   private CompletableFuture<Receipt> sendAfterAppendedMessages(Message message) {
@@ -173,7 +173,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     SendException failure =
         new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause);
     failureLog.logFailure(message.topic(), failure);
-    HeldSends.findTransaction().ifPresent(unit -> unit.forbidCommit(failure));
+    StagedSends.findTransaction().ifPresent(unit -> unit.forbidCommit(failure));
     return HandlerSends.track(CompletableFuture.failedFuture(failure));
   }
 

@@ -183,7 +183,7 @@ final class ChannelLaneSet {
     if (assignedLanes.isEmpty()) {
       return KeepPriority.ASSUMED;
     }
-    if (channel != null && channel.holdsRedeliveries()) {
+    if (channel != null && channel.hasRedeliveries()) {
       return KeepPriority.REDELIVERED;
     }
     return newlyTakenOver ? KeepPriority.NEW : KeepPriority.ESTABLISHED;

@@ -360,7 +360,7 @@ public final class ConsumeChannel {
     if (place != null) {
       spilledByDeliveryTag.put(delivery.deliveryTag(), place);
       newDeliveries.add(delivery.toSpilledPlaceholder());
-    } else if (!sorts || !share.holdsDeadLetters()) {
+    } else if (!sorts || !share.hasDeadLetters()) {
       share.setStopAction(() -> markEnded(OUT_OF_MEMORY_REASON));
       return false;
     } else if (share.fitsTotalLimit(delivery.size())) {
@@ -535,8 +535,8 @@ public final class ConsumeChannel {
   }
 
   /** Whether an unsettled message was returned to its queue before. */
-  boolean holdsRedeliveries() {
-    return consumersByLane.values().stream().anyMatch(lane -> lane.window().holdsRedeliveries());
+  boolean hasRedeliveries() {
+    return consumersByLane.values().stream().anyMatch(lane -> lane.window().hasRedeliveries());
   }
 
   /** The channel's unique, random name. */

@@ -245,7 +245,7 @@ final class LanePrefetchWindow {
     return unsettledCount;
   }
 
-  boolean holdsRedeliveries() {
+  boolean hasRedeliveries() {
     return !redeliveriesByFailureCount.isEmpty();
   }
 

@@ -154,7 +154,7 @@ final class PrefetchLimit {
     /**
      * Whether the lane holds dead letters, whose content is dropped instead of stopping the lane.
      */
-    boolean holdsDeadLetters() {
+    boolean hasDeadLetters() {
       return letterLimit != null;
     }
 

@@ -46,7 +46,7 @@ final class AckAndRenewalSender {
   private record UnsentAck(LeasedMessage held, MessageView view) {}
 
   private final RocketGroupMember member;
-  private final UnsettledMessageTracker heldMessages;
+  private final UnsettledMessageTracker bufferedMessages;
   private final MessageLeaseTracker<LeasedMessage> leases;
   private final Queue<RequestResult> unprocessedAnswers = new ConcurrentLinkedQueue<>();
 
@@ -63,16 +63,16 @@ final class AckAndRenewalSender {
 
   AckAndRenewalSender(
       RocketGroupMember member,
-      UnsettledMessageTracker heldMessages,
+      UnsettledMessageTracker bufferedMessages,
       MessageLeaseTracker<LeasedMessage> leases) {
     this.member = member;
-    this.heldMessages = heldMessages;
+    this.bufferedMessages = bufferedMessages;
     this.leases = leases;
   }
 
   /** Acknowledges this message, and later ones of its batch that only waited for it. */
   void acknowledgeAccepted(LeasedMessage held) {
-    for (LeasedMessage each : heldMessages.readyToAcknowledge(held)) {
+    for (LeasedMessage each : bufferedMessages.readyToAcknowledge(held)) {
       if (leases.isRenewing(each) && !each.inOrderedGroup) {
         // The acknowledgement waits for the renewal, whose answer contains a new handle that
         // replaces the old one.
@@ -84,7 +84,7 @@ final class AckAndRenewalSender {
             .add(new UnsentAck(each, each.view));
       }
     }
-    if (heldMessages.isWholeBatchAcknowledging(held)) {
+    if (bufferedMessages.isWholeBatchAcknowledging(held)) {
       sendAcks(); // the queue delivers nothing until its batch is acknowledged
     }
   }
@@ -166,9 +166,9 @@ final class AckAndRenewalSender {
         acksToRetry.add(answer.held);
       } else {
         if (answer.failure == null) {
-          heldMessages.onAckConfirmed(answer.held, System.nanoTime());
+          bufferedMessages.onAckConfirmed(answer.held, System.nanoTime());
         }
-        heldMessages.remove(answer.held);
+        bufferedMessages.remove(answer.held);
         leases.endLease(answer.held);
         ended.add(answer.held);
       }
@@ -255,7 +255,7 @@ final class AckAndRenewalSender {
     returnsInFlight.removeIf(CompletableFuture::isDone);
     for (LeasedMessage each : batch) {
       returnsInFlight.add(member.consumer().changeInvisibleTime(each.view, MIN_INVISIBLE_TIME));
-      heldMessages.remove(each);
+      bufferedMessages.remove(each);
     }
   }
 
@@ -274,7 +274,7 @@ final class AckAndRenewalSender {
     processAnswers();
     List<CompletableFuture<?>> changes = new ArrayList<>(returnsInFlight);
     int unprocessed = 0;
-    for (LeasedMessage each : heldMessages.all()) {
+    for (LeasedMessage each : bufferedMessages.all()) {
       if (each.state != MessageState.LEASE_EXPIRED) {
         changes.add(member.consumer().changeInvisibleTime(each.view, MIN_INVISIBLE_TIME));
         unprocessed += each.state == MessageState.ACCEPTED ? 0 : 1;

@@ -94,7 +94,7 @@ final class UnsettledMessageTracker {
   private static final class QueueBatch {
     private final String queue;
     private final String popTime;
-    private final TreeMap<Long, LeasedMessage> heldByOffset = new TreeMap<>();
+    private final TreeMap<Long, LeasedMessage> unsettledByOffset = new TreeMap<>();
 
     /** The offset from which the messages of this batch may never be acknowledged. */
     private long firstLostOffset = Long.MAX_VALUE;
@@ -120,7 +120,7 @@ final class UnsettledMessageTracker {
     DONE
   }
 
-  private final Map<MessagePosition, LeasedMessage> heldByPosition = new HashMap<>();
+  private final Map<MessagePosition, LeasedMessage> unsettledByPosition = new HashMap<>();
   private final Map<String, QueueBatch> batchesByQueue = new HashMap<>();
   private final List<QueueBatch> supersededBatches = new ArrayList<>();
   private final UndeliveredMessageBuffer undelivered = new UndeliveredMessageBuffer();
@@ -176,7 +176,7 @@ final class UnsettledMessageTracker {
       long now) {
     MessagePosition place = popped.position();
     QueueBatch batch = getOrReplaceBatch(popped);
-    LeasedMessage known = heldByPosition.get(place);
+    LeasedMessage known = unsettledByPosition.get(place);
     if (known != null) {
       known.view = view;
       known.batch = batch;
@@ -184,12 +184,12 @@ final class UnsettledMessageTracker {
       known.attempt = Math.max(known.attempt, view.getDeliveryAttempt());
       known.state =
           known.state == MessageState.LEASE_EXPIRED ? MessageState.DELIVERED : known.state;
-      batch.heldByOffset.put(place.offset(), known);
+      batch.unsettledByOffset.put(place.offset(), known);
       return ReceiveOutcome.KNOWN;
     }
     LeasedMessage one = new LeasedMessage(popped, view, delivery, batch);
-    heldByPosition.put(place, one);
-    batch.heldByOffset.put(place.offset(), one);
+    unsettledByPosition.put(place, one);
+    batch.unsettledByOffset.put(place.offset(), one);
     if (recentlyAccepted.get(place) != null) {
       one.state = MessageState.ACCEPTED;
       return ReceiveOutcome.DONE;
@@ -230,7 +230,7 @@ final class UnsettledMessageTracker {
   List<LeasedMessage> dropSuperseded() {
     List<LeasedMessage> ended = new ArrayList<>();
     for (QueueBatch batch : supersededBatches) {
-      for (LeasedMessage each : List.copyOf(batch.heldByOffset.values())) {
+      for (LeasedMessage each : List.copyOf(batch.unsettledByOffset.values())) {
         if (each.batch == batch && each.state != MessageState.GONE) {
           ended.addAll(onLeaseLost(each));
         }
@@ -242,7 +242,7 @@ final class UnsettledMessageTracker {
 
   /** The held message at this position, or null. */
   @Nullable LeasedMessage findAt(MessagePosition position) {
-    return heldByPosition.get(position);
+    return unsettledByPosition.get(position);
   }
 
   /**
@@ -250,7 +250,7 @@ final class UnsettledMessageTracker {
    * settled, or is unknown.
    */
   @Nullable LeasedMessage findHandedOut(RocketDelivery delivery) {
-    LeasedMessage one = heldByPosition.get(delivery.messagePosition());
+    LeasedMessage one = unsettledByPosition.get(delivery.messagePosition());
     if (one == null || !delivery.equals(one.delivery)) {
       return null;
     }
@@ -276,7 +276,7 @@ final class UnsettledMessageTracker {
 
   /** An ordered queue that delivers nothing more until a message of this lane is settled. */
   Optional<String> queueBlockedBy(int lane) {
-    return heldByPosition.values().stream()
+    return unsettledByPosition.values().stream()
         .filter(each -> each.inOrderedGroup && each.state != MessageState.ACCEPTED)
         .filter(each -> each.delivery.lane() == lane)
         .map(each -> each.position.queue())
@@ -295,7 +295,7 @@ final class UnsettledMessageTracker {
    */
   List<LeasedMessage> readyToAcknowledge(LeasedMessage message) {
     List<LeasedMessage> may = new ArrayList<>();
-    for (LeasedMessage each : message.batch.heldByOffset.values()) {
+    for (LeasedMessage each : message.batch.unsettledByOffset.values()) {
       if (each.state != MessageState.ACCEPTED
           || each.position.offset() >= message.batch.firstLostOffset) {
         break;
@@ -309,7 +309,7 @@ final class UnsettledMessageTracker {
 
   /** Whether the acknowledgements of a message's whole batch have begun. */
   boolean isWholeBatchAcknowledging(LeasedMessage message) {
-    Map.Entry<Long, LeasedMessage> last = message.batch.heldByOffset.lastEntry();
+    Map.Entry<Long, LeasedMessage> last = message.batch.unsettledByOffset.lastEntry();
     return last == null || last.getValue().acknowledging;
   }
 
@@ -319,9 +319,9 @@ final class UnsettledMessageTracker {
       undelivered.remove(message);
     }
     message.state = MessageState.GONE;
-    heldByPosition.remove(message.position, message);
-    message.batch.heldByOffset.remove(message.position.offset(), message);
-    if (message.batch.heldByOffset.isEmpty()) {
+    unsettledByPosition.remove(message.position, message);
+    message.batch.unsettledByOffset.remove(message.position.offset(), message);
+    if (message.batch.unsettledByOffset.isEmpty()) {
       batchesByQueue.remove(message.batch.queue, message.batch);
     }
   }
@@ -338,7 +338,7 @@ final class UnsettledMessageTracker {
         Math.min(message.batch.firstLostOffset, message.position.offset());
     List<LeasedMessage> ended = new ArrayList<>();
     for (LeasedMessage each :
-        message.batch.heldByOffset.tailMap(message.position.offset()).values()) {
+        message.batch.unsettledByOffset.tailMap(message.position.offset()).values()) {
       if (each.state == MessageState.ACCEPTED) {
         ended.add(each);
       } else if (each.state == MessageState.WAITING
@@ -379,13 +379,13 @@ final class UnsettledMessageTracker {
                 && (each.state == MessageState.WAITING
                     || abandonedLanes.contains(each.delivery.lane()));
     return batchesByQueue.values().stream()
-        .map(batch -> List.copyOf(batch.heldByOffset.values()))
+        .map(batch -> List.copyOf(batch.unsettledByOffset.values()))
         .filter(batch -> !batch.isEmpty() && batch.getFirst().state != MessageState.ACCEPTED)
         .filter(batch -> batch.stream().allMatch(isIdle))
         .toList();
   }
 
   List<LeasedMessage> all() {
-    return List.copyOf(heldByPosition.values());
+    return List.copyOf(unsettledByPosition.values());
   }
 }

@@ -27,7 +27,7 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.Test;
 
 final class UnsettledMessageTrackerTest {
-  private final UnsettledMessageTracker heldMessages = new UnsettledMessageTracker();
+  private final UnsettledMessageTracker bufferedMessages = new UnsettledMessageTracker();
   private final List<MessageId> ids =
       List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
 
@@ -38,7 +38,8 @@ final class UnsettledMessageTrackerTest {
 
   private LeasedMessage at(int offset) {
     return Objects.requireNonNull(
-        heldMessages.findAt(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
+        bufferedMessages.findAt(
+            new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
   }
 
   /** All arrive together and are handed out. */
@@ -46,7 +47,7 @@ final class UnsettledMessageTrackerTest {
     for (int i = 0; i < many; i++) {
       assertEquals(ReceiveOutcome.NEW, arrive(i, 1));
     }
-    assertEquals(many, heldMessages.handOut(many, _ -> 99, 0).size());
+    assertEquals(many, bufferedMessages.handOut(many, _ -> 99, 0).size());
   }
 
   private ReceiveOutcome arrive(MessageView view) {
@@ -58,7 +59,7 @@ final class UnsettledMessageTrackerTest {
     RocketDelivery read =
         new RocketDelivery(
             "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 10, null);
-    return heldMessages.addReceived(popped, view, read, 0);
+    return bufferedMessages.addReceived(popped, view, read, 0);
   }
 
   private static List<Long> offsets(List<LeasedMessage> some) {
@@ -72,19 +73,19 @@ final class UnsettledMessageTrackerTest {
     arrive(Views.popped(ids.get(0), 0, 1), 0);
     arrive(Views.popped(ids.get(1), 1, 1), 1);
     List<List<LeasedMessage>> whole = List.of(List.of(at(0), at(1)));
-    assertEquals(whole, heldMessages.findIdleBatches(Set.of()));
-    heldMessages.handOut(2, _ -> 99, 0);
-    assertEquals(List.of(), heldMessages.findIdleBatches(Set.of(0)));
-    assertEquals(whole, heldMessages.findIdleBatches(Set.of(0, 1)));
+    assertEquals(whole, bufferedMessages.findIdleBatches(Set.of()));
+    bufferedMessages.handOut(2, _ -> 99, 0);
+    assertEquals(List.of(), bufferedMessages.findIdleBatches(Set.of(0)));
+    assertEquals(whole, bufferedMessages.findIdleBatches(Set.of(0, 1)));
   }
 
   @Test
   void aBatchIsNotIdleUntilItsAcknowledgementsAreAnswered() {
     handOut(2);
-    heldMessages.accept(at(0));
-    assertEquals(List.of(), heldMessages.findIdleBatches(Set.of(0)));
-    heldMessages.remove(at(0));
-    assertEquals(List.of(List.of(at(1))), heldMessages.findIdleBatches(Set.of(0)));
+    bufferedMessages.accept(at(0));
+    assertEquals(List.of(), bufferedMessages.findIdleBatches(Set.of(0)));
+    bufferedMessages.remove(at(0));
+    assertEquals(List.of(List.of(at(1))), bufferedMessages.findIdleBatches(Set.of(0)));
   }
 
   @Test
@@ -100,13 +101,13 @@ final class UnsettledMessageTrackerTest {
   @Test
   void aLaterOneWaitsForTheEarlierOnesOfItsQueue() {
     handOut(3);
-    heldMessages.accept(at(2));
-    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(2))));
-    heldMessages.accept(at(0));
-    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
-    heldMessages.remove(at(0));
-    heldMessages.accept(at(1));
-    assertEquals(List.of(1L, 2L), offsets(heldMessages.readyToAcknowledge(at(1))));
+    bufferedMessages.accept(at(2));
+    assertEquals(List.of(), offsets(bufferedMessages.readyToAcknowledge(at(2))));
+    bufferedMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(bufferedMessages.readyToAcknowledge(at(0))));
+    bufferedMessages.remove(at(0));
+    bufferedMessages.accept(at(1));
+    assertEquals(List.of(1L, 2L), offsets(bufferedMessages.readyToAcknowledge(at(1))));
   }
 
   @Test
@@ -115,32 +116,35 @@ final class UnsettledMessageTrackerTest {
     RocketDelivery first = at(0).delivery;
     assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
     assertEquals(ReceiveOutcome.KNOWN, arrive(1, 2));
-    assertEquals(List.of(), heldMessages.dropSuperseded());
-    assertNotNull(heldMessages.findHandedOut(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.handOut(10, _ -> 99, 0), "it is not delivered twice");
-    heldMessages.accept(at(0));
-    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
+    assertEquals(List.of(), bufferedMessages.dropSuperseded());
+    assertNotNull(bufferedMessages.findHandedOut(first), "the same delivery settles it");
+    assertEquals(List.of(), bufferedMessages.handOut(10, _ -> 99, 0), "it is not delivered twice");
+    bufferedMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(bufferedMessages.readyToAcknowledge(at(0))));
   }
 
   @Test
   void aRedeliveryOfAnAcceptedMessageIsSuppressed() {
     handOut(2);
-    heldMessages.accept(at(1));
+    bufferedMessages.accept(at(1));
     assertEquals(
-        List.of(1L), offsets(heldMessages.onLeaseLost(at(0))), "it would keep the queue closed");
+        List.of(1L),
+        offsets(bufferedMessages.onLeaseLost(at(0))),
+        "it would keep the queue closed");
     assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
     assertEquals(ReceiveOutcome.DONE, arrive(1, 2));
     assertEquals(MessageState.ACCEPTED, at(1).state);
-    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(1))), "0 is still at work");
-    heldMessages.accept(at(0));
-    assertEquals(List.of(0L, 1L), offsets(heldMessages.readyToAcknowledge(at(0))));
+    assertEquals(
+        List.of(), offsets(bufferedMessages.readyToAcknowledge(at(1))), "0 is still at work");
+    bufferedMessages.accept(at(0));
+    assertEquals(List.of(0L, 1L), offsets(bufferedMessages.readyToAcknowledge(at(0))));
   }
 
   @Test
   void anotherMessageAtTheSameOffsetIsNew() {
     handOut(1);
-    heldMessages.accept(at(0));
-    heldMessages.remove(at(0));
+    bufferedMessages.accept(at(0));
+    bufferedMessages.remove(at(0));
     MessageView other = Views.popped(Views.newId(), 0, 2);
     assertEquals(ReceiveOutcome.NEW, arrive(other));
   }
@@ -148,34 +152,34 @@ final class UnsettledMessageTrackerTest {
   @Test
   void nothingBehindALostOneIsAcknowledged() {
     handOut(3);
-    heldMessages.accept(at(0));
-    assertEquals(List.of(), offsets(heldMessages.onLeaseLost(at(1))), "the core has it still");
-    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
-    heldMessages.accept(at(2));
-    assertTrue(heldMessages.isAtOrAfterLostLease(at(2)));
-    assertFalse(heldMessages.isAtOrAfterLostLease(at(0)));
-    heldMessages.remove(at(1));
-    heldMessages.remove(at(0));
+    bufferedMessages.accept(at(0));
+    assertEquals(List.of(), offsets(bufferedMessages.onLeaseLost(at(1))), "the core has it still");
+    assertEquals(List.of(0L), offsets(bufferedMessages.readyToAcknowledge(at(0))));
+    bufferedMessages.accept(at(2));
+    assertTrue(bufferedMessages.isAtOrAfterLostLease(at(2)));
+    assertFalse(bufferedMessages.isAtOrAfterLostLease(at(0)));
+    bufferedMessages.remove(at(1));
+    bufferedMessages.remove(at(0));
     assertEquals(
-        List.of(), offsets(heldMessages.readyToAcknowledge(at(2))), "not even when it is gone");
+        List.of(), offsets(bufferedMessages.readyToAcknowledge(at(2))), "not even when it is gone");
   }
 
   @Test
   void aSecondLostLeaseDoesNotFreeTheMessagesBehindTheFirst() {
     handOut(3);
-    heldMessages.onLeaseLost(at(0));
-    heldMessages.onLeaseLost(at(2));
-    heldMessages.remove(at(0));
-    heldMessages.accept(at(1));
-    assertTrue(heldMessages.isAtOrAfterLostLease(at(1)));
-    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(1))));
+    bufferedMessages.onLeaseLost(at(0));
+    bufferedMessages.onLeaseLost(at(2));
+    bufferedMessages.remove(at(0));
+    bufferedMessages.accept(at(1));
+    assertTrue(bufferedMessages.isAtOrAfterLostLease(at(1)));
+    assertEquals(List.of(), offsets(bufferedMessages.readyToAcknowledge(at(1))));
   }
 
   @Test
   void aMessageMissingFromARedeliveryIsLost() {
     handOut(3);
     assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
-    assertEquals(List.of(), heldMessages.dropSuperseded());
+    assertEquals(List.of(), bufferedMessages.dropSuperseded());
     assertEquals(MessageState.DELIVERED, at(0).state);
     assertEquals(MessageState.LEASE_EXPIRED, at(1).state);
     assertEquals(MessageState.LEASE_EXPIRED, at(2).state);
@@ -186,10 +190,10 @@ final class UnsettledMessageTrackerTest {
   @Test
   void aLostMessageThatWasNeverPolledIsForgotten() {
     assertEquals(ReceiveOutcome.NEW, arrive(0, 1));
-    assertEquals(List.of(0L), offsets(heldMessages.onLeaseLost(at(0))));
-    assertEquals(List.of(), heldMessages.handOut(10, _ -> 99, 0));
+    assertEquals(List.of(0L), offsets(bufferedMessages.onLeaseLost(at(0))));
+    assertEquals(List.of(), bufferedMessages.handOut(10, _ -> 99, 0));
     assertEquals(ReceiveOutcome.NEW, arrive(0, 2));
-    assertEquals(1, heldMessages.handOut(10, _ -> 99, 0).size());
+    assertEquals(1, bufferedMessages.handOut(10, _ -> 99, 0).size());
   }
 
   @Test
@@ -197,9 +201,9 @@ final class UnsettledMessageTrackerTest {
     for (int i = 0; i < 3; i++) {
       arrive(i, 1);
     }
-    heldMessages.onLeaseLost(at(1));
-    assertEquals(List.of(0L), offsets(heldMessages.handOut(10, _ -> 99, 0)));
-    assertEquals(0, heldMessages.undelivered().bytes());
+    bufferedMessages.onLeaseLost(at(1));
+    assertEquals(List.of(0L), offsets(bufferedMessages.handOut(10, _ -> 99, 0)));
+    assertEquals(0, bufferedMessages.undelivered().bytes());
   }
 
   @Test
@@ -208,10 +212,10 @@ final class UnsettledMessageTrackerTest {
       arrive(Views.popped(Views.newId(), i, 1), i / 3);
     }
     IntUnaryOperator room = lane -> lane; // 0, 1 and 2
-    assertEquals(List.of(3L), offsets(heldMessages.handOut(1, room, 0)));
-    assertEquals(List.of(4L, 6L, 7L), offsets(heldMessages.handOut(10, room, 0)));
+    assertEquals(List.of(3L), offsets(bufferedMessages.handOut(1, room, 0)));
+    assertEquals(List.of(4L, 6L, 7L), offsets(bufferedMessages.handOut(10, room, 0)));
     assertEquals(
-        List.of(0L, 1L, 2L), offsets(heldMessages.handOut(10, lane -> lane == 0 ? 9 : 0, 0)));
+        List.of(0L, 1L, 2L), offsets(bufferedMessages.handOut(10, lane -> lane == 0 ? 9 : 0, 0)));
   }
 
   @Test
@@ -219,7 +223,7 @@ final class UnsettledMessageTrackerTest {
     for (int i = 0; i < 300; i++) {
       arrive(Views.popped(Views.newId(), i, 1));
     }
-    UndeliveredMessageBuffer waiting = heldMessages.undelivered();
+    UndeliveredMessageBuffer waiting = bufferedMessages.undelivered();
     long later = UndeliveredMessageBuffer.LANE_STALLED_AFTER.toNanos();
     assertEquals(0, waiting.countInStalledLanes(_ -> 0, later - 1));
     assertEquals(0, waiting.countInStalledLanes(_ -> 1, later));
@@ -239,11 +243,11 @@ final class UnsettledMessageTrackerTest {
     RocketDelivery large =
         new RocketDelivery(
             "topic", 0, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 5 << 20, null);
-    assertEquals(ReceiveOutcome.NEW, heldMessages.addReceived(popped, view, large, 0));
+    assertEquals(ReceiveOutcome.NEW, bufferedMessages.addReceived(popped, view, large, 0));
     RocketReceiveLimits intake =
         RocketReceiveLimits.of(
             10, Duration.ofSeconds(30), 4, new MemoryBudget().fixedQuota(2 << 20));
-    String limit = intake.describeReachedLimit(1, heldMessages.undelivered()).orElseThrow();
+    String limit = intake.describeReachedLimit(1, bufferedMessages.undelivered()).orElseThrow();
     assertTrue(limit.contains("keeps 2 MiB"), limit);
   }
 
@@ -252,8 +256,8 @@ final class UnsettledMessageTrackerTest {
     handOut(1);
     arrive(Views.popped(ids.getFirst(), 0, 6, 6));
     assertEquals(6, at(0).attempt);
-    heldMessages.onLeaseLost(at(0));
-    heldMessages.remove(at(0));
+    bufferedMessages.onLeaseLost(at(0));
+    bufferedMessages.remove(at(0));
     assertEquals(ReceiveOutcome.NEW, arrive(Views.popped(ids.getFirst(), 0, 2, 2)));
     assertEquals(7, at(0).attempt);
   }
@@ -264,12 +268,12 @@ final class UnsettledMessageTrackerTest {
     MessageView other = Views.of(message());
     arrive(plain);
     arrive(other);
-    assertEquals(2, heldMessages.handOut(10, _ -> 99, 0).size());
+    assertEquals(2, bufferedMessages.handOut(10, _ -> 99, 0).size());
     LeasedMessage later =
         Objects.requireNonNull(
-            heldMessages.findAt(MessagePosition.fromReceiptHandle(other).position()));
-    heldMessages.accept(later);
-    assertEquals(List.of(later), heldMessages.readyToAcknowledge(later));
+            bufferedMessages.findAt(MessagePosition.fromReceiptHandle(other).position()));
+    bufferedMessages.accept(later);
+    assertEquals(List.of(later), bufferedMessages.readyToAcknowledge(later));
   }
 
   private static Message message() {

@@ -19,7 +19,7 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 
 /**
- * Runs the last steps of a transaction of Spring: it sends held messages, numbers rows, and runs
+ * Runs the last steps of a transaction of Spring: it sends staged messages, numbers rows, and runs
  * the check of an inbox. They must follow the last write, for which each kind of manager has
  * another callback. For the thread of the transaction.
  */
@@ -84,7 +84,7 @@ final class CommitPreparation {
       throwRefusal();
     }
     if (execution == null) {
-      sendHeldMessages();
+      sendStagedMessages();
     } else if (local == null || local.jpa() == null) {
       stage = Stage.DUE_BEFORE_COMPLETION;
     }
@@ -98,7 +98,7 @@ final class CommitPreparation {
     if (stage != Stage.DUE_BEFORE_COMPLETION) {
       return;
     }
-    boolean rowsFollowSends = local != null && unit.hasHeldWork();
+    boolean rowsFollowSends = local != null && unit.hasStagedWork();
     try {
       if (local == null) {
         flushAndVerifyBeforeRelease();
@@ -121,7 +121,7 @@ final class CommitPreparation {
     if (jpa != null) {
       jpa.runAfterLastWrite(
           (DefaultTransactionStatus) Objects.requireNonNull(execution),
-          hasAppends || inboxCheck != null || unit.hasHeldWork(),
+          hasAppends || inboxCheck != null || unit.hasStagedWork(),
           this::finishInCommitOfJpa);
       return;
     }
@@ -145,7 +145,7 @@ final class CommitPreparation {
   }
 
   private void runLastSteps(boolean areRowsDue) {
-    sendHeldMessages();
+    sendStagedMessages();
     if (areRowsDue) {
       numberRows();
     }
@@ -186,9 +186,9 @@ final class CommitPreparation {
   }
 
   /** Only for the moment after which no callback can ask for a rollback. */
-  private void sendHeldMessages() {
+  private void sendStagedMessages() {
     throwRefusal();
-    if (!unit.hasHeldWork()
+    if (!unit.hasStagedWork()
         || (execution != null && execution.isRollbackOnly())
         || hasJoinedJpa()) {
       return;
@@ -209,9 +209,9 @@ final class CommitPreparation {
         && JpaConnectionTakeoverGuard.isInJoinedJdbcTransaction();
   }
 
-  /** JTA releases its sessions and connections before the held messages leave. */
+  /** JTA releases its sessions and connections before the staged messages leave. */
   private void flushAndVerifyBeforeRelease() {
-    if (unit.hasHeldWork() && execution instanceof TransactionStatus status) {
+    if (unit.hasStagedWork() && execution instanceof TransactionStatus status) {
       status.flush();
       verifyConnections();
     }

@@ -6,7 +6,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.AppendedKeys;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.message.Message;
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import io.bowline.transport.Receipt;
 import java.time.Duration;
@@ -38,7 +38,7 @@ public final class SendsThroughOutbox {
   /** Whether the transaction that a send would join is one of the outbox's database. */
   public boolean canAppend() {
     return WritableTransactionCheck.isInWritableTransaction()
-        && HeldSends.findTransaction().equals(Optional.of(TrackedTransaction.current().unit()))
+        && StagedSends.findTransaction().equals(Optional.of(TrackedTransaction.current().unit()))
         && SpringTransactionConnections.hasLocalTransaction(database)
         && !TrackedTransaction.isInsideOtherTransaction(database);
   }
@@ -57,13 +57,13 @@ public final class SendsThroughOutbox {
     String id = writer.append(List.of(message)).getFirst();
     if (TrackedTransaction.hasCurrentEnded()) {
       keys.recordCommit(AppendedKeys.slotOf(message));
-      return HeldSends.receiptAwaitingCommit(id, message.topic());
+      return StagedSends.receiptAwaitingCommit(id, message.topic());
     }
     UnitOfWork unit = TrackedTransaction.current().unit();
     unit.findOrAttach(KeysOfTransaction.class, KeysOfTransaction::new)
         .slots
         .add(AppendedKeys.slotOf(message));
-    return HeldSends.receiptAwaitingCommit(id, message.topic());
+    return StagedSends.receiptAwaitingCommit(id, message.topic());
   }
 
   /** Keeps a direct send from overtaking the appended messages of its key. */

@@ -11,7 +11,7 @@ import io.bowline.jdbc.engine.sql.transaction.ScriptedSession;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
-import io.bowline.jdbc.engine.sql.watch.HeldWrite;
+import io.bowline.jdbc.engine.sql.watch.StagedWrite;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * What the next commit of a connection takes along in its {@link CommitScript}. If other code uses
  * the connection first, the statements are sent by themselves. For the thread of the transaction.
  */
-public final class CombinedCommit implements HeldWrite {
+public final class CombinedCommit implements StagedWrite {
   private static final Logger log = LoggerFactory.getLogger(CombinedCommit.class);
 
   /** The state of a script whose condition does not hold. */
@@ -38,7 +38,7 @@ public final class CombinedCommit implements HeldWrite {
   private final ConnectionWatch watch;
   private final Dialect dialect;
   private final ScriptSyntax syntax;
-  private @Nullable HeldAppends appends;
+  private @Nullable StagedAppends appends;
   private Function<SQLException, @Nullable RuntimeException> refusalTranslator = _ -> null;
   private @Nullable ScriptedSession session;
   private @Nullable SqlCondition stillOpen;
@@ -67,7 +67,7 @@ public final class CombinedCommit implements HeldWrite {
   }
 
   /**
-   * Has the commit take these held appends along; false if it cannot.
+   * Has the commit take these staged appends along; false if it cannot.
    *
    * @param refusalTranslator returns what the commit throws if it has stored nothing; null for the
    *     failure itself
@@ -75,7 +75,7 @@ public final class CombinedCommit implements HeldWrite {
   static boolean tryCarry(
       ConnectionWatch watch,
       Dialect dialect,
-      HeldAppends appends,
+      StagedAppends appends,
       Function<SQLException, @Nullable RuntimeException> refusalTranslator)
       throws SQLException {
     CombinedCommit commit = create(watch, dialect).orElse(null);
@@ -84,7 +84,7 @@ public final class CombinedCommit implements HeldWrite {
     }
     commit.appends = appends;
     commit.refusalTranslator = refusalTranslator;
-    return watch.tryHold(held -> appends.equals(held) ? commit : null);
+    return watch.tryStage(staged -> appends.equals(staged) ? commit : null);
   }
 
   /**
@@ -99,8 +99,8 @@ public final class CombinedCommit implements HeldWrite {
     CombinedCommit fresh =
         session == null ? null : create(session.watch(), transaction.dialect()).orElse(null);
     return fresh != null
-        && fresh.watch.tryHold(held -> {
-          HeldWrite next = held == null ? fresh : held;
+        && fresh.watch.tryStage(staged -> {
+          StagedWrite next = staged == null ? fresh : staged;
           if (!(next instanceof CombinedCommit commit)) {
             return null;
           }

@@ -30,8 +30,8 @@ public final class DeferredAppends implements LastStatements.Step {
       new TreeMap<>(DeferringOutboxAppender.LOCK_ORDER);
   private @Nullable ConnectionWatch watch;
 
-  /** The first appends, if they were held. They may have become rows since. */
-  private @Nullable HeldAppends held;
+  /** The first appends, if they were staged. They may have become rows since. */
+  private @Nullable StagedAppends staged;
 
   private boolean open = true;
   private boolean inLastFlush;
@@ -56,7 +56,7 @@ public final class DeferredAppends implements LastStatements.Step {
     return lookup == null ? Optional.empty() : lookup.findAppends(connection);
   }
 
-  /** Names the connection that will be committed. If it is watched, appends can be held. */
+  /** Names the connection that will be committed. If it is watched, appends can be staged. */
   public DeferredAppends on(Connection committed) {
     if (watch == null) {
       watch = ConnectionWatch.of(committed).orElse(null);
@@ -64,7 +64,7 @@ public final class DeferredAppends implements LastStatements.Step {
     return this;
   }
 
-  /** From now on, JPA's changes may precede held appends, since their failure ends the commit. */
+  /** From now on, JPA's changes may precede staged appends, since their failure ends the commit. */
   public void beginLastFlush() {
     inLastFlush = true;
   }
@@ -73,34 +73,37 @@ public final class DeferredAppends implements LastStatements.Step {
     return inLastFlush;
   }
 
-  /** Holds messages in memory, if the transaction has no others than those that are held. */
-  boolean tryHold(DeferringOutboxAppender outbox, Transaction transaction, List<Message> messages) {
+  /** Stages messages in memory, if the transaction has no others than those that are staged. */
+  boolean tryStage(
+      DeferringOutboxAppender outbox, Transaction transaction, List<Message> messages) {
     ConnectionWatch known = watch;
     return known != null
-        && known.tryHold(current -> {
-          HeldAppends all = held == null ? new HeldAppends(outbox, this, known, transaction) : held;
-          if (!Objects.equals(current, held)
+        && known.tryStage(current -> {
+          StagedAppends all =
+              staged == null ? new StagedAppends(outbox, this, known, transaction) : staged;
+          if (!Objects.equals(current, staged)
               || !rowsByOutbox.isEmpty()
               || !all.outbox.equals(outbox)
               || !all.tryAdd(messages)) {
             return null;
           }
-          held = all;
+          staged = all;
           return all;
         });
   }
 
-  /** Turns the held appends into rows, so that later ones do not overtake them. */
-  void insertHeldAppends() throws SQLException {
+  /** Turns the staged appends into rows, so that later ones do not overtake them. */
+  void insertStagedAppends() throws SQLException {
     if (watch != null) {
-      watch.sendHeldWrite();
+      watch.sendStagedWrite();
     }
   }
 
   /** Whether messages of this outbox wait for their numbers. */
   boolean hasMessagesOf(DeferringOutboxAppender outbox) {
     return rowsByOutbox.containsKey(outbox)
-        || (held != null && DeferringOutboxAppender.LOCK_ORDER.compare(held.outbox, outbox) == 0);
+        || (staged != null
+            && DeferringOutboxAppender.LOCK_ORDER.compare(staged.outbox, outbox) == 0);
   }
 
   @Override
@@ -114,7 +117,7 @@ public final class DeferredAppends implements LastStatements.Step {
   }
 
   public boolean isEmpty() {
-    return rowsByOutbox.isEmpty() && held == null;
+    return rowsByOutbox.isEmpty() && staged == null;
   }
 
   /** The rows that the transaction has appended to this outbox so far, if there are any. */
@@ -132,7 +135,7 @@ public final class DeferredAppends implements LastStatements.Step {
   }
 
   /**
-   * As {@link #numberRows(Supplier)}. Held appends may be left to the commit of the connection.
+   * As {@link #numberRows(Supplier)}. Staged appends may be left to the commit of the connection.
    *
    * @param refusalTranslator returns what that commit throws if it has stored nothing; null for the
    *     failure itself
@@ -146,8 +149,8 @@ public final class DeferredAppends implements LastStatements.Step {
       TransactionIntegrityCheck.verifyNotRestarted(
           watch.connection(), Dialects.of(watch.target().getMetaData()));
     }
-    if (held != null) {
-      held.prepareCommit(refusalTranslator);
+    if (staged != null) {
+      staged.prepareCommit(refusalTranslator);
     }
     for (var ofOutbox : rowsByOutbox.entrySet()) {
       ofOutbox.getKey().numberRows(connection.get(), ofOutbox.getValue());
@@ -156,7 +159,7 @@ public final class DeferredAppends implements LastStatements.Step {
 
   /** Whether the row of this message has survived. Once it is numbered, that takes no query. */
   public boolean hasRow(Transaction transaction, String messageId) throws SQLException {
-    if (held != null && held.contains(messageId)) {
+    if (staged != null && staged.contains(messageId)) {
       return true;
     }
     for (UnnumberedRows rows : rowsByOutbox.values()) {

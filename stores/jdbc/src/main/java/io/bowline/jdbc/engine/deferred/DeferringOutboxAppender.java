@@ -102,8 +102,8 @@ public final class DeferringOutboxAppender {
   /** Holds or inserts messages that have ids, and waits for no other transaction. */
   public void append(Transaction transaction, DeferredAppends appends, List<Message> messages)
       throws SQLException {
-    if (!appends.tryHold(this, transaction, messages)) {
-      appends.insertHeldAppends();
+    if (!appends.tryStage(this, transaction, messages)) {
+      appends.insertStagedAppends();
       insertUnnumbered(transaction, appends, messages);
     }
   }

@@ -10,7 +10,7 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.caller.CommitSender;
-import io.bowline.producer.engine.caller.HeldSends;
+import io.bowline.producer.engine.caller.StagedSends;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Receipt;
 import java.time.Duration;
@@ -21,12 +21,12 @@ import java.util.Optional;
 public record DurableSender(String outbox, DurableWriter writer, Telemetry telemetry)
     implements CommitSender {
   /** Returns the ids. */
-  public List<String> storeOrHold(List<Message> messages) {
-    Optional<UnitOfWork> transaction = HeldSends.findTransaction();
+  public List<String> storeOrStage(List<Message> messages) {
+    Optional<UnitOfWork> transaction = StagedSends.findTransaction();
     if (transaction.isEmpty()) {
       return store(messages);
     }
-    return HeldSends.hold(
+    return StagedSends.stage(
             transaction.get(), this, messages, this::requireStorable, OutboxMessages::generateId)
         .stream()
         .map(Receipt::messageId)

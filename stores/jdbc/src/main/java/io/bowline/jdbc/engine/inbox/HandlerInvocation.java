@@ -255,7 +255,7 @@ final class HandlerInvocation {
     handlerDuration = elapsed();
     try {
       if (opening != null) {
-        opening.sendIfHeld();
+        opening.sendIfStaged();
       }
       transactionCheck.verifyIntact();
       if (opening != null && opening.state() != InboxOpening.State.SETTLED) {

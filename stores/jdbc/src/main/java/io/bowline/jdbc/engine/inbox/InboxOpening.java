@@ -11,7 +11,7 @@ import io.bowline.jdbc.engine.sql.transaction.SqlKeywordScanner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.jdbc.engine.sql.watch.FirstStatement;
-import io.bowline.jdbc.engine.sql.watch.HeldOpening;
+import io.bowline.jdbc.engine.sql.watch.StagedOpening;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The settings and the inbox row of one attempt. If the message was looked up, they wait for the
  * handler's first statement. Otherwise they go first, and that statement is only observed.
  */
-final class InboxOpening implements HeldOpening {
+final class InboxOpening implements StagedOpening {
   private static final Set<String> PLAIN_STATEMENTS =
       Set.of("insert", "update", "delete", "select");
 
@@ -72,7 +72,7 @@ final class InboxOpening implements HeldOpening {
   }
 
   /** As {@link ProcessingTask#recordMessages}, which it leaves to the first statement if it may. */
-  List<Received> recordOrHold(
+  List<Received> recordOrStage(
       Connection connection, Transaction transaction, TransactionTimeouts limits)
       throws SQLException {
     ConnectionWatch watch = ConnectionWatch.of(connection).orElse(null);
@@ -93,12 +93,12 @@ final class InboxOpening implements HeldOpening {
       return task.recordMessages(transaction, limits);
     }
     List<Received> fresh = task.messages();
-    if (isLookedUp && watch.tryHoldOpening(this)) {
+    if (isLookedUp && watch.tryStageOpening(this)) {
       isLookedUp = false; // a manager may repeat its work
       state = State.UNCONFIRMED;
     } else {
       fresh = task.recordMessages(transaction, limits);
-      if (fresh.isEmpty() || !watch.tryHoldOpening(this)) {
+      if (fresh.isEmpty() || !watch.tryStageOpening(this)) {
         return fresh;
       }
     }
@@ -110,7 +110,7 @@ final class InboxOpening implements HeldOpening {
   }
 
   /** Sends the opening, if the handler has not used its connection. */
-  void sendIfHeld() throws SQLException {
+  void sendIfStaged() throws SQLException {
     if (attempt != null) {
       attempt.watch.sendOpening(null);
     }
@@ -131,7 +131,7 @@ final class InboxOpening implements HeldOpening {
 
   @Override
   public void send(@Nullable FirstStatement first) throws SQLException {
-    Attempt held = Objects.requireNonNull(attempt);
+    Attempt staged = Objects.requireNonNull(attempt);
     if (state == State.REFUSED) {
       throw refusalError(null);
     }
@@ -139,22 +139,22 @@ final class InboxOpening implements HeldOpening {
         first == null
             ? null
             : history.findReturnsRows(first.sql()).filter(first::accepts).orElse(null);
-    history.recordFirstUse(returnsRows != null, System.nanoTime() - held.startNanos);
+    history.recordFirstUse(returnsRows != null, System.nanoTime() - staged.startNanos);
     if (state == State.UNCONFIRMED) {
       // The handler may have passed its connection to another thread.
       HandlerCallContext.CallingConsumer ofThread = HandlerCallContext.current();
       HandlerCallContext.set(consumer);
       try {
-        recordMessage(held, returnsRows == null ? null : first, Boolean.TRUE.equals(returnsRows));
+        recordMessage(staged, returnsRows == null ? null : first, Boolean.TRUE.equals(returnsRows));
       } finally {
         HandlerCallContext.set(ofThread);
       }
     }
   }
 
-  private void recordMessage(Attempt held, @Nullable FirstStatement following, boolean returnsRows)
-      throws SQLException {
-    Transaction transaction = held.transaction;
+  private void recordMessage(
+      Attempt staged, @Nullable FirstStatement following, boolean returnsRows) throws SQLException {
+    Transaction transaction = staged.transaction;
     Throwable cause = null;
     state = State.REFUSED;
     try {
@@ -167,7 +167,7 @@ final class InboxOpening implements HeldOpening {
                     .recordExistenceCondition(transaction, task.messages())
                     .orElseThrow()));
       }
-      if (!task.recordMessages(transaction, held.limits).isEmpty()) {
+      if (!task.recordMessages(transaction, staged.limits).isEmpty()) {
         state = State.SETTLED;
         return;
       }
@@ -186,7 +186,7 @@ final class InboxOpening implements HeldOpening {
     SQLException refusal = refusalError(cause);
     try {
       // A driver omits the rollback of a transaction that has not started, and leaves its level.
-      JdbcCalls.execute(held.watch.target(), "rollback");
+      JdbcCalls.execute(staged.watch.target(), "rollback");
     } catch (SQLException broken) {
       refusal.addSuppressed(broken);
     }

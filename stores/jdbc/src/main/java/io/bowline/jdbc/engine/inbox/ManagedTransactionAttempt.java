@@ -145,7 +145,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
       newMessages =
           opening == null
               ? task.recordMessages(transaction, inbox.timeouts())
-              : opening.recordOrHold(connection, transaction, inbox.timeouts());
+              : opening.recordOrStage(connection, transaction, inbox.timeouts());
       if (newMessages.isEmpty()) {
         phase = TransactionPhase.COMMIT;
         return;

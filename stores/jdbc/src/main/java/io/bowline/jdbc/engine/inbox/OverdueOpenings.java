@@ -3,7 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
-import io.bowline.jdbc.engine.sql.watch.HeldOpening;
+import io.bowline.jdbc.engine.sql.watch.StagedOpening;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,23 +23,23 @@ final class OverdueOpenings {
   /** An opening is sent after one to two of these. */
   private static final Duration INTERVAL = Duration.ofMillis(10);
 
-  private List<Held> sinceLastTimer = new ArrayList<>();
+  private List<Staged> sinceLastTimer = new ArrayList<>();
 
-  private record Held(ConnectionWatch watch, HeldOpening opening) {}
+  private record Staged(ConnectionWatch watch, StagedOpening opening) {}
 
-  synchronized void add(ConnectionWatch watch, HeldOpening opening) {
+  synchronized void add(ConnectionWatch watch, StagedOpening opening) {
     if (sinceLastTimer.isEmpty()) {
       runAfterInterval(this::checkAfterInterval);
     }
-    sinceLastTimer.add(new Held(watch, opening));
+    sinceLastTimer.add(new Staged(watch, opening));
   }
 
   private synchronized void checkAfterInterval() {
-    List<Held> due = sinceLastTimer;
+    List<Staged> due = sinceLastTimer;
     sinceLastTimer = new ArrayList<>();
-    due.removeIf(held -> !held.watch.isAwaitingUse(held.opening));
+    due.removeIf(staged -> !staged.watch.isAwaitingUse(staged.opening));
     if (!due.isEmpty()) {
-      runAfterInterval(() -> due.forEach(OverdueOpenings::sendIfStillHeld));
+      runAfterInterval(() -> due.forEach(OverdueOpenings::sendIfStillStaged));
     }
   }
 
@@ -48,13 +48,13 @@ final class OverdueOpenings {
         .execute(quickTask);
   }
 
-  private static void sendIfStillHeld(Held held) {
-    if (held.watch.isAwaitingUse(held.opening)) {
+  private static void sendIfStillStaged(Staged staged) {
+    if (staged.watch.isAwaitingUse(staged.opening)) {
       Threads.runInBackground(
           "bowline-inbox-row",
           () -> {
             try {
-              held.watch.sendOpening(null);
+              staged.watch.sendOpening(null);
             } catch (SQLException refusal) {
               log.debug("A handler's next use of its connection will fail", refusal);
             }

@@ -88,7 +88,7 @@ final class OwnTransactionAttempt {
       newMessages =
           opening == null
               ? task.recordMessages(transaction, inbox.timeouts())
-              : opening.recordOrHold(connection, transaction, inbox.timeouts());
+              : opening.recordOrStage(connection, transaction, inbox.timeouts());
     } catch (SQLException | RuntimeException failure) {
       return AttemptFailure.classify(TransactionPhase.BEFORE_HANDLER, failure, databaseInfo);
     }

@@ -88,7 +88,7 @@ final class JtaUnitsOfWork {
     @Override
     public void beforeCompletion() {
       if (!isLast
-          && unit.hasHeldWork()
+          && unit.hasStagedWork()
           && tryRegister(transaction, new Completion(transaction, unit, true))) {
         return;
       }

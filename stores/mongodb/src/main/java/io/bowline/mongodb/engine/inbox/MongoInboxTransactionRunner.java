@@ -223,7 +223,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
               slot.begin(UnitOfWork.current().filter(one -> !enclosing.equals(Optional.of(one))));
           MongoTransactionRunner.runInOpenTransaction(session, same -> recordAndHandle(same, unit));
           phase = TransactionPhase.HANDLER; // a refusal or a failed send is the handler's
-          if (unit.hasHeldWork()) {
+          if (unit.hasStagedWork()) {
             mongo.verifyNotAborted(session, MongoStoreCollection.INBOX);
           }
           slot.prepareCommit();

@@ -94,7 +94,7 @@ public final class ParkedKeyDocuments {
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     Message message = row.message();
     Binary keyDigest = new Binary(OutboxMessages.keyDigest(message));
-    return parkIfLeaseHeld(
+    return parkIfLeaseOwned(
         lease,
         row.id(),
         keyDigest,
@@ -128,7 +128,7 @@ public final class ParkedKeyDocuments {
                     .projection(Projections.include("topic", "key"))
                     .first());
     if (names != null
-        && parkIfLeaseHeld(
+        && parkIfLeaseOwned(
             lease,
             row.id(),
             row.keyDigest(),
@@ -143,7 +143,7 @@ public final class ParkedKeyDocuments {
     }
   }
 
-  private boolean parkIfLeaseHeld(LaneLease lease, long rowId, Binary keyDigest, Document fields) {
+  private boolean parkIfLeaseOwned(LaneLease lease, long rowId, Binary keyDigest, Document fields) {
     boolean held =
         mongo.runTransaction(
             "Parking a key of outbox " + outboxName,

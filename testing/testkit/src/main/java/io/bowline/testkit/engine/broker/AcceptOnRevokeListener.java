@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 /** A listener that accepts its only delivery when the lane is about to be revoked. */
 public final class AcceptOnRevokeListener implements LaneListener {
   private @Nullable Subscription subscription;
-  private @Nullable Delivery heldDelivery;
+  private @Nullable Delivery bufferedDelivery;
   private boolean accepted;
 
   public void acceptWhenRevoked(Subscription owningSubscription, Delivery delivery) {
     subscription = owningSubscription;
-    heldDelivery = delivery;
+    bufferedDelivery = delivery;
   }
 
   /**
@@ -31,8 +31,10 @@ public final class AcceptOnRevokeListener implements LaneListener {
 
   @Override
   public void revoking(Set<Integer> lanes) {
-    if (subscription != null && heldDelivery != null && lanes.contains(heldDelivery.lane())) {
-      accepted = subscription.accept(heldDelivery);
+    if (subscription != null
+        && bufferedDelivery != null
+        && lanes.contains(bufferedDelivery.lane())) {
+      accepted = subscription.accept(bufferedDelivery);
     }
   }
 

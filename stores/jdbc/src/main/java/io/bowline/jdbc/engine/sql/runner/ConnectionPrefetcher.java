@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.sql.runner;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.TracingAgent;
-import io.bowline.engine.store.LeaseHolder;
+import io.bowline.engine.store.LeaseOwner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the waits of one {@link LeaseHolder} short while its pool is exhausted, by queueing spare
+ * Keeps the waits of one {@link LeaseOwner} short while its pool is exhausted, by queueing spare
  * requests at intervals. A connection that arrives goes to a waiting thread of the holder, or back
  * to the pool at once. Each thread also has a request of its own, so it waits no longer than it
  * would at the pool. See {@code docs/internals/decisions/busy-pools.md}. Thread-safe.
@@ -51,7 +51,7 @@ final class ConnectionPrefetcher {
   /** Beyond this number of open requests, threads wait at the pool themselves. */
   private static final int MAX_REQUESTS = 300;
 
-  private static final Map<LeaseHolder, Map<DataSource, ConnectionPrefetcher>> BY_HOLDER =
+  private static final Map<LeaseOwner, Map<DataSource, ConnectionPrefetcher>> BY_HOLDER =
       new WeakHashMap<>();
 
   private final DataSource pool;
@@ -71,13 +71,13 @@ final class ConnectionPrefetcher {
 
   /** Asks the data source directly, unless the calling thread works for a holder of leases. */
   static Connection getConnection(DataSource source) throws SQLException {
-    LeaseHolder holder = LeaseHolder.current().orElse(null);
+    LeaseOwner holder = LeaseOwner.current().orElse(null);
     return holder == null || source instanceof ThreadBoundDataSource
         ? source.getConnection()
         : of(holder, source).borrow();
   }
 
-  private static ConnectionPrefetcher of(LeaseHolder holder, DataSource source) {
+  private static ConnectionPrefetcher of(LeaseOwner holder, DataSource source) {
     synchronized (BY_HOLDER) {
       return BY_HOLDER
           .computeIfAbsent(holder, _ -> new IdentityHashMap<>())

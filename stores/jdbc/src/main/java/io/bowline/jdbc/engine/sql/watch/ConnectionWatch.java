@@ -40,10 +40,10 @@ public final class ConnectionWatch {
   private final Map<Integer, SQLException> failuresByCode = new LinkedHashMap<>(0);
 
   /** Stays set while it is sent, so that other threads wait for that. */
-  private volatile @Nullable HeldWrite held;
+  private volatile @Nullable StagedWrite staged;
 
-  /** Precedes {@link #held}, and likewise stays set while it is sent. */
-  private volatile @Nullable HeldOpening opening;
+  /** Precedes {@link #staged}, and likewise stays set while it is sent. */
+  private volatile @Nullable StagedOpening opening;
 
   /** Whether the statements that pass are those of the opening. Changed under {@link #lock}. */
   private volatile boolean isSendingOpening;
@@ -63,7 +63,7 @@ public final class ConnectionWatch {
   }
 
   /** Takes the place of a write that has failed, so that nothing is committed without it. */
-  private record FailedWrite(SQLException failure) implements HeldWrite {
+  private record FailedWrite(SQLException failure) implements StagedWrite {
     @Override
     public void send() throws SQLException {
       throw new SQLException(
@@ -126,7 +126,7 @@ public final class ConnectionWatch {
     return connection;
   }
 
-  /** The connection on which a held write is sent. */
+  /** The connection on which a staged write is sent. */
   public Connection target() {
     return target;
   }
@@ -151,20 +151,20 @@ public final class ConnectionWatch {
   }
 
   /**
-   * Replaces the held write by the one that a function returns for it, which must include it.
-   * Nothing is held after a savepoint or a failure, where a rollback to a savepoint must be able to
-   * undo the failure of the write.
+   * Replaces the staged write by the one that a function returns for it, which must include it.
+   * Nothing is staged after a savepoint or a failure, where a rollback to a savepoint must be able
+   * to undo the failure of the write.
    *
-   * @param extension gets null if nothing is held, and returns null to change nothing
+   * @param extension gets null if nothing is staged, and returns null to change nothing
    * @return false if nothing has changed
    */
-  public boolean tryHold(Function<@Nullable HeldWrite, @Nullable HeldWrite> extension) {
+  public boolean tryStage(Function<@Nullable StagedWrite, @Nullable StagedWrite> extension) {
     lock.lock();
     try {
-      boolean mayHold = !hasEscaped && !hasSavepoint && failuresByCode.isEmpty();
-      HeldWrite extended = mayHold ? extension.apply(held) : null;
+      boolean mayStage = !hasEscaped && !hasSavepoint && failuresByCode.isEmpty();
+      StagedWrite extended = mayStage ? extension.apply(staged) : null;
       if (extended != null) {
-        held = extended;
+        staged = extended;
       }
       return extended != null;
     } finally {
@@ -173,8 +173,8 @@ public final class ConnectionWatch {
   }
 
   /** Keeps the first statements of a transaction until the connection is used, if that is seen. */
-  public boolean tryHoldOpening(HeldOpening first) {
-    if (hasEscaped || held != null) {
+  public boolean tryStageOpening(StagedOpening first) {
+    if (hasEscaped || staged != null) {
       return false;
     }
     opening = first;
@@ -182,13 +182,13 @@ public final class ConnectionWatch {
     return true;
   }
 
-  boolean isHeld(HeldOpening first) {
+  boolean isStaged(StagedOpening first) {
     return first.equals(opening);
   }
 
-  /** Whether this opening is held, and is not being sent. */
-  public boolean isAwaitingUse(HeldOpening first) {
-    return isHeld(first) && !isSendingOpening;
+  /** Whether this opening is staged, and is not being sent. */
+  public boolean isAwaitingUse(StagedOpening first) {
+    return isStaged(first) && !isSendingOpening;
   }
 
   /** Drops the opening before a rollback behind this watch, or waits until it has been sent. */
@@ -201,18 +201,18 @@ public final class ConnectionWatch {
     }
   }
 
-  boolean holdsWrite() {
-    return held != null;
+  boolean hasStagedWrite() {
+    return staged != null;
   }
 
-  /** Sends the opening if one is held, possibly with this statement. */
+  /** Sends the opening if one is staged, possibly with this statement. */
   public void sendOpening(@Nullable FirstStatement following) throws SQLException {
     if (opening == null) {
       return;
     }
     lock.lock();
     try {
-      HeldOpening first = opening;
+      StagedOpening first = opening;
       if (first != null && !isSendingOpening) {
         isSendingOpening = true;
         try {
@@ -229,23 +229,23 @@ public final class ConnectionWatch {
 
   /** Null unless the statement might share the round trip of an opening. */
   @Nullable FirstStatement prepareFirst(String sql) throws SQLException {
-    HeldOpening first = opening;
+    StagedOpening first = opening;
     if (first == null || lock.isHeldByCurrentThread() || !first.canPrecede(sql)) {
       return null;
     }
-    HeldWrite write = held;
+    StagedWrite write = staged;
     return new FirstStatement(this, first, sql, write != null && write.mayFollow(sql));
   }
 
-  /** Sends the held write, if there is one. After its failure, each further call fails too. */
-  public void sendHeldWrite() throws SQLException {
+  /** Sends the staged write, if there is one. After its failure, each further call fails too. */
+  public void sendStagedWrite() throws SQLException {
     sendOpening(null);
-    if (held == null) {
+    if (staged == null) {
       return;
     }
     lock.lock();
     try {
-      HeldWrite write = held;
+      StagedWrite write = staged;
       if (write != null && !isSendingOpening) {
         send(write);
       }
@@ -254,14 +254,14 @@ public final class ConnectionWatch {
     }
   }
 
-  private void send(HeldWrite write) throws SQLException {
+  private void send(StagedWrite write) throws SQLException {
     try {
       write.send();
-      held = null;
+      staged = null;
     } catch (SQLException | RuntimeException | Error failure) {
       if (!(write instanceof FailedWrite)) {
         write.drop();
-        held =
+        staged =
             new FailedWrite(failure instanceof SQLException sql ? sql : new SQLException(failure));
       }
       throw failure;
@@ -274,12 +274,14 @@ public final class ConnectionWatch {
     target.setAutoCommit(true); // takes no round trip, and lets the pool know
   }
 
-  /** Records that a held write has failed at the commit, so that nothing was stored. */
+  /** Records that a staged write has failed at the commit, so that nothing was stored. */
   public void recordRefusedCommit(SQLException cause) {
     commitRefusal = cause;
   }
 
-  /** Why the last commit has stored nothing; empty unless a held write is known to be the cause. */
+  /**
+   * Why the last commit has stored nothing; empty unless a staged write is known to be the cause.
+   */
   public Optional<SQLException> findCommitRefusal() {
     return Optional.ofNullable(commitRefusal);
   }
@@ -297,16 +299,16 @@ public final class ConnectionWatch {
   }
 
   void beforeUse() throws SQLException {
-    sendHeldWrite();
+    sendStagedWrite();
     if (isAutoCommitEarly) {
       setAutoCommit(false);
     }
   }
 
-  /** Returns whether the statement may run ahead of the held write. */
+  /** Returns whether the statement may run ahead of the staged write. */
   boolean beforePreparing(String sql) throws SQLException {
     sendOpening(null);
-    HeldWrite write = held;
+    StagedWrite write = staged;
     if (write != null && write.mayFollow(sql)) {
       return true;
     }
@@ -367,7 +369,7 @@ public final class ConnectionWatch {
   }
 
   void setAutoCommit(boolean autoCommit) throws SQLException {
-    sendHeldWrite();
+    sendStagedWrite();
     if (!autoCommit && target.getAutoCommit()) {
       resetForNextTransaction();
     }
@@ -380,7 +382,7 @@ public final class ConnectionWatch {
     try {
       commitRefusal = null;
       sendOpening(null);
-      if (held == null) {
+      if (staged == null) {
         beforeUse();
       }
       if (sendAtCommit()) {
@@ -399,13 +401,14 @@ public final class ConnectionWatch {
    * auto-commit would then store the changes without the write.
    */
   private boolean sendAtCommit() throws SQLException {
-    HeldWrite write = held;
+    StagedWrite write = staged;
     try {
       boolean isCommitted = write != null && write.sendAtCommit();
-      held = null;
+      staged = null;
       return isCommitted;
     } catch (SQLException | RuntimeException | Error failure) {
-      held = new FailedWrite(failure instanceof SQLException sql ? sql : new SQLException(failure));
+      staged =
+          new FailedWrite(failure instanceof SQLException sql ? sql : new SQLException(failure));
       Objects.requireNonNull(write).drop();
       try {
         rollback();
@@ -429,13 +432,13 @@ public final class ConnectionWatch {
   void rollback() throws SQLException {
     lock.lock();
     try {
-      HeldWrite write = held;
+      StagedWrite write = staged;
       if (write == null && opening == null) {
         beforeUse();
       }
       target.rollback();
       opening = null;
-      held = null;
+      staged = null;
       resetForNextTransaction();
       if (write != null) {
         write.drop();
@@ -448,7 +451,7 @@ public final class ConnectionWatch {
   /** Some pools commit at the close, or leave the transaction to the next borrower. */
   void close() throws SQLException {
     try (target) {
-      if ((held != null || opening != null) && !target.isClosed()) {
+      if ((staged != null || opening != null) && !target.isClosed()) {
         rollback();
       }
     }

@@ -19,18 +19,19 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A statement that was prepared while an opening was held. If it only gets plain values and is then
- * executed, it can run at the end of the opening's script. Any other call sends the opening first.
+ * A statement that was prepared while an opening was staged. If it only gets plain values and is
+ * then executed, it can run at the end of the opening's script. Any other call sends the opening
+ * first.
  */
 public final class FirstStatement {
   /** A driver limits the parameters of the whole script. */
   private static final int MAX_PARAMETERS = 1_000;
 
   private final ConnectionWatch watch;
-  private final HeldOpening opening;
+  private final StagedOpening opening;
   private final PreparedStatement target;
   private final String sql;
-  private final boolean overtakesHeldWrite;
+  private final boolean overtakesStagedWrite;
   private final Map<Integer, Setter> settersByIndex = new HashMap<>();
   private String execution = "";
 
@@ -43,13 +44,14 @@ public final class FirstStatement {
 
   private record Setter(Method method, @Nullable Object[] arguments) {}
 
-  FirstStatement(ConnectionWatch watch, HeldOpening opening, String sql, boolean overtakesHeldWrite)
+  FirstStatement(
+      ConnectionWatch watch, StagedOpening opening, String sql, boolean overtakesStagedWrite)
       throws SQLException {
     this.watch = watch;
     this.opening = opening;
     this.target = watch.target().prepareStatement(sql);
     this.sql = sql;
-    this.overtakesHeldWrite = overtakesHeldWrite;
+    this.overtakesStagedWrite = overtakesStagedWrite;
   }
 
   /** Takes the place of the driver's statement, and itself sends what must precede a call. */
@@ -116,7 +118,7 @@ public final class FirstStatement {
         } else if (ran != null && name.equals("closeOnCompletion")) {
           ran.closeOnCompletion();
         }
-        yield watch.isHeld(opening) && tryRecordSetter(method, arguments)
+        yield watch.isStaged(opening) && tryRecordSetter(method, arguments)
             ? call(target, method, arguments)
             : callAlone(method, arguments);
       }
@@ -151,7 +153,7 @@ public final class FirstStatement {
   private @Nullable Object execute(Method method, @Nullable Object @Nullable [] arguments)
       throws SQLException {
     closeScript();
-    if (arguments != null || !watch.isHeld(opening) || !mayRunInScript()) {
+    if (arguments != null || !watch.isStaged(opening) || !mayRunInScript()) {
       return callAlone(method, arguments);
     }
     execution = method.getName();
@@ -169,7 +171,7 @@ public final class FirstStatement {
 
   /** The driver's error for a missing value would name its place in the script. */
   private boolean mayRunInScript() throws SQLException {
-    return (overtakesHeldWrite || !watch.holdsWrite())
+    return (overtakesStagedWrite || !watch.hasStagedWrite())
         && sql.chars().filter(character -> character == '?').count() == settersByIndex.size()
         && target.getFetchSize() == 0
         && target.getMaxRows() == 0
@@ -201,7 +203,7 @@ public final class FirstStatement {
   private @Nullable Object callAlone(Method method, @Nullable Object @Nullable [] arguments)
       throws SQLException {
     watch.sendOpening(null);
-    if (!overtakesHeldWrite) {
+    if (!overtakesStagedWrite) {
       watch.beforeUse();
     }
     return call(target, method, arguments);

@@ -34,7 +34,7 @@ abstract class WatchedObject implements Wrapper {
   private final Wrapper wrapped;
 
   /** Whether the held write has allowed the prepared SQL to run first. Other SQL ends that. */
-  private boolean overtakesHeldWrite;
+  private boolean overtakesStagedWrite;
 
   /**
    * Where an object has come from.
@@ -49,14 +49,14 @@ abstract class WatchedObject implements Wrapper {
       @Nullable Connection connection,
       @Nullable WatchedObject statement,
       @Nullable String preparedSql,
-      boolean overtakesHeldWrite) {}
+      boolean overtakesStagedWrite) {}
 
   WatchedObject(Origin origin, Wrapper wrapped) {
     this.origin = origin;
     this.wrapped = wrapped;
     this.watch = origin.watch;
     this.guard = origin.guard;
-    this.overtakesHeldWrite = origin.overtakesHeldWrite;
+    this.overtakesStagedWrite = origin.overtakesStagedWrite;
   }
 
   final Origin origin(@Nullable String preparedSql, boolean overtakes) {
@@ -85,7 +85,7 @@ abstract class WatchedObject implements Wrapper {
   }
 
   final void beforeUse() throws SQLException {
-    if (!Objects.requireNonNullElse(origin.statement, this).overtakesHeldWrite) {
+    if (!Objects.requireNonNullElse(origin.statement, this).overtakesStagedWrite) {
       watch.beforeUse();
     }
   }
@@ -102,7 +102,7 @@ abstract class WatchedObject implements Wrapper {
   final void beforeOtherSql(@Nullable String sql) throws SQLException {
     if (sql != null) {
       guard.inspectSql(sql);
-      overtakesHeldWrite = false;
+      overtakesStagedWrite = false;
     }
     beforeUse();
   }
@@ -110,7 +110,7 @@ abstract class WatchedObject implements Wrapper {
   final void beforeExecution(@Nullable String sql) throws SQLException {
     if (sql != null) {
       guard.inspectSql(sql);
-      overtakesHeldWrite = false;
+      overtakesStagedWrite = false;
     }
     guard.beforeExecution(executedSql(sql));
     watch.recordStatement();

@@ -56,8 +56,8 @@ final class ConnectionWatchTest {
   private @Nullable SQLException failureOfWrite;
   private ConnectionWatch watch = newWatch();
 
-  private final HeldWrite write =
-      new HeldWrite() {
+  private final StagedWrite write =
+      new StagedWrite() {
         @Override
         public void send() throws SQLException {
           calls.add(WRITE);
@@ -129,7 +129,7 @@ final class ConnectionWatchTest {
     failureOfDriver = null;
     watch = newWatch();
     Connection connection = watch.connection();
-    assertTrue(watch.tryHold(_ -> write));
+    assertTrue(watch.tryStage(_ -> write));
     Object opened =
         switch (type.getSimpleName()) {
           case "Statement" -> connection.createStatement();
@@ -139,7 +139,7 @@ final class ConnectionWatchTest {
           case "DatabaseMetaData" -> connection.getMetaData();
           default -> connection;
         };
-    assertTrue(watch.tryHold(_ -> write));
+    assertTrue(watch.tryStage(_ -> write));
     calls.clear();
     return opened;
   }
@@ -174,7 +174,7 @@ final class ConnectionWatchTest {
       }
       if (result != null && Proxy.isProxyClass(result.getClass())) {
         assertTrue(calls.contains(WRITE), call + " reveals the driver only after the write");
-        assertFalse(watch.tryHold(_ -> write), call + " ends the holding");
+        assertFalse(watch.tryStage(_ -> write), call + " ends the holding");
       }
     }
   }

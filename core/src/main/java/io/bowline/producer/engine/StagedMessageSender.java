@@ -16,11 +16,11 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes held messages to a producer's lanes. Thread-safe. */
-record HeldMessageSender(
+/** Passes staged messages to a producer's lanes. Thread-safe. */
+record StagedMessageSender(
     SendFactory factory, SendSubmitter submitter, SteadyClock clock, Duration maxBlock)
     implements CommitSender {
-  private static final Logger log = LoggerFactory.getLogger(HeldMessageSender.class);
+  private static final Logger log = LoggerFactory.getLogger(StagedMessageSender.class);
 
   /** What is not confirmed in time is given up, so that no retry follows the rollback. */
   @Override

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.sql.watch;
 import java.sql.SQLException;
 
 /** Statements that a {@link ConnectionWatch} keeps in memory until its connection is used. */
-public interface HeldWrite {
+public interface StagedWrite {
   /** Sends them, since other code is about to use the connection. */
   void send() throws SQLException;
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class HeldSendsTest {
+final class StagedSendsTest {
   private static final Duration SEND_TIME = Duration.ofMillis(50);
 
   private final List<Duration> timeouts = new ArrayList<>();
@@ -24,7 +24,7 @@ final class HeldSendsTest {
       while (System.nanoTime() - began < SEND_TIME.toNanos()) {
         Thread.onSpinWait();
       }
-      return List.of(SendResult.of(HeldSends.receiptAwaitingCommit("id", "orders")));
+      return List.of(SendResult.of(StagedSends.receiptAwaitingCommit("id", "orders")));
     }
   }
 
@@ -33,7 +33,7 @@ final class HeldSendsTest {
     UnitOfWork unit = new UnitOfWork();
     for (int sender = 0; sender < 2; sender++) {
       List<Message> order = List.of(Message.to("orders").text("tea"));
-      var _ = HeldSends.hold(unit, new SlowSender(), order, same -> same, () -> "id");
+      var _ = StagedSends.stage(unit, new SlowSender(), order, same -> same, () -> "id");
     }
 
     unit.prepareCommit();

@@ -13,11 +13,11 @@ import java.util.OptionalLong;
  * @param born when the oldest one was created, in milliseconds since 1970, if its id contains the
  *     time
  */
-public record HeldLane(int messages, OptionalLong born) {
-  /** A lane of which the member holds no messages. */
-  public static final HeldLane NOTHING = new HeldLane(0, OptionalLong.empty());
+public record BufferedLane(int messages, OptionalLong born) {
+  /** A lane of which the member buffers no messages. */
+  public static final BufferedLane NOTHING = new BufferedLane(0, OptionalLong.empty());
 
-  /** The age of the oldest held message; never negative, whatever the sender's clock. */
+  /** The age of the oldest buffered message; never negative, whatever the sender's clock. */
   public Optional<Duration> age(Instant now) {
     return born.isEmpty()
         ? Optional.empty()

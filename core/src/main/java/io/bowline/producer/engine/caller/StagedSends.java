@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * The direct sends of one transaction. They leave just before its commit, which waits for their
  * confirms, and a rollback drops them. For the thread of the transaction.
  */
-public final class HeldSends implements UnitOfWork.HeldWork {
-  private static final Logger log = LoggerFactory.getLogger(HeldSends.class);
+public final class StagedSends implements UnitOfWork.StagedWork {
+  private static final Logger log = LoggerFactory.getLogger(StagedSends.class);
 
   /** The commit holds its locks and its connection meanwhile. */
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
@@ -36,12 +36,12 @@ public final class HeldSends implements UnitOfWork.HeldWork {
 
   private static final ScopedValue<Boolean> IS_OUTSIDE = ScopedValue.newInstance();
 
-  private final List<HeldMessage> waiting = new ArrayList<>();
+  private final List<StagedMessage> waiting = new ArrayList<>();
 
   /** The messages that have left, or may have. */
-  private final List<HeldMessage> sent = new ArrayList<>();
+  private final List<StagedMessage> sent = new ArrayList<>();
 
-  private HeldSends() {}
+  private StagedSends() {}
 
   /** Runs code whose sends leave at once. */
   public static <T extends @Nullable Object> T runOutsideTransaction(Supplier<T> sends) {
@@ -66,18 +66,18 @@ public final class HeldSends implements UnitOfWork.HeldWork {
   }
 
   /**
-   * Holds messages for the commit.
+   * Stages messages for the commit.
    *
    * @param prepare applies interceptors, while the caller's context is there, and may refuse
-   * @throws IllegalStateException if the transaction holds too much
+   * @throws IllegalStateException if the transaction has staged too much
    */
-  public static List<Receipt> hold(
+  public static List<Receipt> stage(
       UnitOfWork unit,
       CommitSender sender,
       List<Message> messages,
       UnaryOperator<Message> prepare,
       Supplier<String> newId) {
-    HeldSends all = unit.findOrAttach(HeldSends.class, HeldSends::new);
+    StagedSends all = unit.findOrAttach(StagedSends.class, StagedSends::new);
     return runOrForbidCommit(
         () -> messages.stream().map(message -> all.add(sender, message, prepare, newId)).toList());
   }
@@ -99,7 +99,7 @@ public final class HeldSends implements UnitOfWork.HeldWork {
     }
     String id =
         prepared.id().or(() -> UncommittedSends.findId(sender, given, waiting)).orElseGet(newId);
-    waiting.add(new HeldMessage(sender, given, prepared.id(id)));
+    waiting.add(new StagedMessage(sender, given, prepared.id(id)));
     return receiptAwaitingCommit(id, prepared.topic());
   }
 
@@ -115,7 +115,7 @@ public final class HeldSends implements UnitOfWork.HeldWork {
 
   @Override
   public void moveTo(UnitOfWork enclosing) {
-    enclosing.findOrAttach(HeldSends.class, HeldSends::new).waiting.addAll(waiting);
+    enclosing.findOrAttach(StagedSends.class, StagedSends::new).waiting.addAll(waiting);
     waiting.clear();
   }
 
@@ -129,7 +129,7 @@ public final class HeldSends implements UnitOfWork.HeldWork {
     SteadyClock elapsed = Machine.REAL.newClock();
     while (!waiting.isEmpty()) {
       CommitSender sender = waiting.getFirst().sender();
-      List<HeldMessage> run =
+      List<StagedMessage> run =
           waiting.stream().takeWhile(one -> one.sender().equals(sender)).toList();
       Duration left = limit.minusNanos(elapsed.nanos());
       if (!left.isPositive()) {
@@ -141,9 +141,9 @@ public final class HeldSends implements UnitOfWork.HeldWork {
     }
   }
 
-  private void send(List<HeldMessage> run, CommitSender sender, Duration timeout) {
+  private void send(List<StagedMessage> run, CommitSender sender, Duration timeout) {
     List<SendResult> results =
-        sender.sendAndAwait(run.stream().map(HeldMessage::prepared).toList(), timeout);
+        sender.sendAndAwait(run.stream().map(StagedMessage::prepared).toList(), timeout);
     for (int i = 0; i < run.size(); i++) {
       if (results.get(i).outcome() != Outcome.REJECTED) {
         sent.add(run.get(i));

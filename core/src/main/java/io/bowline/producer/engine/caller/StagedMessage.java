@@ -9,7 +9,7 @@ import io.bowline.message.Message;
  * @param given as the application has passed it
  * @param prepared as it is sent, with its id
  */
-record HeldMessage(CommitSender sender, Message given, Message prepared) {
+record StagedMessage(CommitSender sender, Message given, Message prepared) {
   String id() {
     return prepared.id().orElseThrow();
   }

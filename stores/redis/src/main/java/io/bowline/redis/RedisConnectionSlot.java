@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The connection that new calls use. It is opened on first use, and can be replaced. Thread-safe.
  */
-final class RedisConnectionHolder<C extends StatefulConnection<String, byte[]>> {
+final class RedisConnectionSlot<C extends StatefulConnection<String, byte[]>> {
   private final Supplier<SharedRedisConnection<C>> connector;
 
   /** The connection, or the attempt to open one, for which all callers wait together. */
@@ -18,7 +18,7 @@ final class RedisConnectionHolder<C extends StatefulConnection<String, byte[]>> 
 
   private boolean closed;
 
-  RedisConnectionHolder(Supplier<SharedRedisConnection<C>> connector) {
+  RedisConnectionSlot(Supplier<SharedRedisConnection<C>> connector) {
     this.connector = connector;
   }
 

@@ -9,7 +9,7 @@ import io.bowline.jdbc.engine.sql.transaction.SqlKeywordScanner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
-import io.bowline.jdbc.engine.sql.watch.HeldWrite;
+import io.bowline.jdbc.engine.sql.watch.StagedWrite;
 import io.bowline.message.Message;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * they become {@link UnnumberedRows}. Otherwise the commit inserts them with their numbers. For the
  * thread of the transaction.
  */
-final class HeldAppends implements HeldWrite {
+final class StagedAppends implements StagedWrite {
   private static final int MAX_MESSAGES = 16;
 
   /** The most bytes of bodies and headers: 256 KiB, since a script is one packet. */
@@ -44,7 +44,7 @@ final class HeldAppends implements HeldWrite {
   private volatile boolean areUnnumberedRows;
   private volatile @Nullable SQLException failure;
 
-  HeldAppends(
+  StagedAppends(
       DeferringOutboxAppender outbox,
       DeferredAppends appends,
       ConnectionWatch watch,
@@ -145,7 +145,7 @@ final class HeldAppends implements HeldWrite {
     TransactionIntegrityCheck.withRowEvidence(watch.connection(), dialect, NoRollbackEvidence.NONE)
         .verifyNotAborted();
     if (!CombinedCommit.tryCarry(watch, dialect, this, refusalTranslator)) {
-      watch.sendHeldWrite();
+      watch.sendStagedWrite();
     }
   }
 

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /** The first statements of a transaction, which a {@link ConnectionWatch} keeps until its use. */
-public interface HeldOpening {
+public interface StagedOpening {
   /** Whether they could ever take a statement with this SQL along. */
   boolean canPrecede(String sql);
 

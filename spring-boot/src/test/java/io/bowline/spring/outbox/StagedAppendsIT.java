@@ -67,7 +67,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Appends that wait in memory for the commit: what they cost, and what may come between. */
 @ParameterizedClass(name = "driver {0}")
 @ValueSource(strings = {"postgresql", "mariadb", "mysql"})
-final class HeldAppendsIT {
+final class StagedAppendsIT {
   private static final String KEY = "anna";
   private static final int MAX_TRIES = 500;
 
@@ -75,7 +75,7 @@ final class HeldAppendsIT {
   private final Shop shop;
   private long nextId = 1;
 
-  HeldAppendsIT(String driver) {
+  StagedAppendsIT(String driver) {
     String schema =
         JpaServiceIT.emptySchema(driver.equals("postgresql") ? "PostgreSQL" : "MariaDB");
     if (driver.equals("mysql")) {

@@ -6,16 +6,16 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
- * Marks the background work of one component that holds leases, which must not wait long for the
+ * Marks the background work of one component that owns leases, which must not wait long for the
  * connections of a store. A store may fetch them on other threads, and pass them among the threads
- * of one holder. So the work of the application's threads, whose state may select a database, is
+ * of one owner. So the work of the application's threads, whose state may select a database, is
  * never marked. Thread-safe.
  */
-public final class LeaseHolder {
-  private static final ScopedValue<LeaseHolder> CURRENT = ScopedValue.newInstance();
+public final class LeaseOwner {
+  private static final ScopedValue<LeaseOwner> CURRENT = ScopedValue.newInstance();
 
-  /** The holder for which the calling thread works. */
-  public static Optional<LeaseHolder> current() {
+  /** The owner for which the calling thread works. */
+  public static Optional<LeaseOwner> current() {
     return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
   }
 
@@ -27,7 +27,7 @@ public final class LeaseHolder {
     return () -> ScopedValue.where(CURRENT, this).run(work);
   }
 
-  /** A factory of threads that work only for this holder. */
+  /** A factory of threads that work only for this owner. */
   public ThreadFactory markThreads(ThreadFactory factory) {
     return task -> factory.newThread(mark(task));
   }
