@@ -90,13 +90,14 @@ final class ArgumentPreprocessor {
 
   private void addWordsOf(File file, Set<File> filesRead) {
     for (Token token : readTokens(file)) {
-      if (token instanceof Word word) {
-        addOrExpand(word.text(), filesRead);
-      } else if (token instanceof Comment comment && expectsOptionValue) {
-        throw unreadable(
-            file,
-            "line %s has a comment where the value of %s is due. Put a value that begins with # in quotes, or move the comment"
-                .formatted(comment.line(), expandedWords.getLast()));
+      switch (token) {
+        case Word word -> addOrExpand(word.text(), filesRead);
+        case Comment comment when expectsOptionValue ->
+            throw unreadable(
+                file,
+                "line %s has a comment where the value of %s is due. Put a value that begins with # in quotes, or move the comment"
+                    .formatted(comment.line(), expandedWords.getLast()));
+        case Comment _ -> {}
       }
     }
   }

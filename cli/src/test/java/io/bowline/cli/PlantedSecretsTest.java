@@ -126,7 +126,6 @@ final class PlantedSecretsTest {
     }
   }
 
-  @SuppressWarnings("try") // the relay only has to run
   private void sendAndKeep(Message order) throws Exception {
     JdbcOutbox outbox = JdbcOutbox.in(orders.database, "kept").keepSent(Duration.ofDays(1));
     outbox.inTransaction(connection -> outbox.append(connection, order));

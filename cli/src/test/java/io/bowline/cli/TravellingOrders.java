@@ -102,7 +102,6 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   /** Lets billing process some orders, and then stops it. */
-  @SuppressWarnings("try") // the consumer only has to run
   public TravellingOrders travel() throws Exception {
     send("bert", "other");
     send("anna", "paid", "bad-kept", "bad-replayed", "bad-discarded", "late");
@@ -179,7 +178,6 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   /** Lets another group fail on an order, with a dead-letter topic that is not named after ours. */
-  @SuppressWarnings("try") // the consumer only has to run
   public void aLetterInASecondTopicIsFound(String... options) {
     String ledger = "ledger-" + UUID.randomUUID();
     TopicSpec ofLedger = TopicSpec.of(topic).lanes(2).groups(ledger).deadLetters(ledger + ".dead");
@@ -226,7 +224,6 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   /** Lets a group move every message to the retry store. */
-  @SuppressWarnings("try") // the consumer only has to run
   public void moveToRetryStore(String group) {
     try (ReliableConsumer _ =
         bowline
@@ -241,7 +238,6 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   /** Lets billing make dead letters of the orders of a key, and process all others. */
-  @SuppressWarnings("try") // the consumer only has to run
   public void rejectKey(String key, String deadLetterTopic) {
     try (ReliableConsumer _ =
         bowline

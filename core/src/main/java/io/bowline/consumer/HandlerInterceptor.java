@@ -11,7 +11,7 @@ import java.util.List;
  *
  * <pre>{@code
  * builder.intercept(call -> {
- *   Tenant.set(call.messages().get(0).headers().get("tenant"));
+ *   Tenant.set(call.messages().getFirst().headers().get("tenant"));
  *   try {
  *     call.proceed();
  *   } finally {

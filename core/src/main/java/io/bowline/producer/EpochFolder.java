@@ -43,7 +43,6 @@ public final class EpochFolder implements EpochStore {
   }
 
   @Override
-  @SuppressWarnings("try") // the file lock only needs to be held
   public synchronized OptionalLong begin(String source, long epoch) {
     String name = toFileName(source);
     try (FileChannel guard = FileChannel.open(folder.resolve(name + ".lock"), CREATE, WRITE);

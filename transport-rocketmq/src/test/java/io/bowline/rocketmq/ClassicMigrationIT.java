@@ -94,7 +94,6 @@ final class ClassicMigrationIT {
   /** Follows "The way back" in docs/migration/rocketmq-classic.md. */
   @Test
   @Tag("long")
-  @SuppressWarnings("try") // the consumers only have to run
   void anOrderlyPairGoesBackWithoutTheLossOfAStoredRetry() throws Exception {
     ClassicPair pair = new ClassicPair(true);
     classic.topic(topic, "FIFO");

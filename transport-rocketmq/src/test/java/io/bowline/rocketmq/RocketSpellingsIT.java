@@ -29,7 +29,6 @@ final class RocketSpellingsIT {
   private final String group = name + "--billing";
 
   @Test
-  @SuppressWarnings("try") // the consumer only has to run
   void deadLettersKeepTheirIdsAndReachTheirGroupInAnySpelling() {
     List<Received> failed = new CopyOnWriteArrayList<>();
     List<Received> replayed = new CopyOnWriteArrayList<>();

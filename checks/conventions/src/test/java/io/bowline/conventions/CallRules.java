@@ -3,7 +3,10 @@ package io.bowline.conventions;
 
 import com.github.javaparser.ast.ImportDeclaration;
 import com.github.javaparser.ast.Node;
+import com.github.javaparser.ast.body.BodyDeclaration;
 import com.github.javaparser.ast.body.MethodDeclaration;
+import com.github.javaparser.ast.body.Parameter;
+import com.github.javaparser.ast.body.VariableDeclarator;
 import com.github.javaparser.ast.expr.AnnotationExpr;
 import com.github.javaparser.ast.expr.Expression;
 import com.github.javaparser.ast.expr.FieldAccessExpr;
@@ -11,9 +14,12 @@ import com.github.javaparser.ast.expr.LiteralStringValueExpr;
 import com.github.javaparser.ast.expr.MethodCallExpr;
 import com.github.javaparser.ast.expr.MethodReferenceExpr;
 import com.github.javaparser.ast.expr.ObjectCreationExpr;
+import com.github.javaparser.ast.nodeTypes.NodeWithSimpleName;
+import com.github.javaparser.ast.nodeTypes.NodeWithType;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Calls that make code untestable, silent or impolite, by where they stand. */
@@ -154,6 +160,50 @@ final class CallRules {
 
   private static boolean sleeps(Expression scope) {
     return SLEEPER.matcher(scope.toString()).matches();
+  }
+
+  /** Index 0 may stay where a method also reads other indexes of the same list. */
+  static Stream<Finding> endsOfLists(SourceFile file) {
+    Set<String> lists =
+        Stream.<NodeWithType<?, ?>>concat(
+                file.all(VariableDeclarator.class), file.all(Parameter.class))
+            .filter(variable -> variable.getTypeAsString().matches("(Array)?List<.*"))
+            .map(variable -> ((NodeWithSimpleName<?>) variable).getNameAsString())
+            .collect(Collectors.toSet());
+    return file.all(MethodCallExpr.class)
+        .filter(call -> call.getArguments().isNonEmpty() && lists.contains(scopeOf(call)))
+        .filter(CallRules::namesAnEndByIndex)
+        .map(call ->
+            file.finding(
+                call,
+                "an end of a list by its index",
+                "Call getFirst, getLast, addFirst, removeFirst or removeLast"));
+  }
+
+  private static boolean namesAnEndByIndex(MethodCallExpr call) {
+    String index = call.getArgument(0).toString();
+    boolean isLast = index.equals(scopeOf(call) + ".size() - 1");
+    return switch (call.getNameAsString()) {
+      case "get" -> isLast || (index.equals("0") && !readsOtherIndex(call));
+      case "remove" -> isLast || index.equals("0");
+      case "add" -> index.equals("0") && call.getArguments().size() == 2;
+      default -> false;
+    };
+  }
+
+  private static boolean readsOtherIndex(MethodCallExpr first) {
+    Node member = first;
+    while (!(member instanceof BodyDeclaration<?>)) {
+      member = member.getParentNode().orElseThrow();
+    }
+    return member.findAll(MethodCallExpr.class).stream()
+        .filter(
+            call -> call.getNameAsString().equals("get") && scopeOf(call).equals(scopeOf(first)))
+        .anyMatch(call -> !call.getArguments().equals(first.getArguments()));
+  }
+
+  private static String scopeOf(MethodCallExpr call) {
+    return call.getScope().map(Node::toString).orElse("");
   }
 
   static Stream<Finding> stackTraces(SourceFile file) {

@@ -30,6 +30,26 @@ final class CallRulesTest {
   }
 
   @Test
+  void anEndOfAListByItsIndexIsFound() {
+    String text =
+        """
+        class A {
+          void a(List<String> words, ByteBuffer bytes) {
+            words.get(0);
+            words.remove(words.size() - 1);
+            words.add(0, "first");
+            bytes.get(0);
+          }
+          void b(List<String> pair) {
+            pair.get(0).equals(pair.get(1));
+            pair.get(pair.size() - 1);
+          }
+        }
+        """;
+    finds(CallRules::endsOfLists, CORE, text, 3, 4, 5, 10);
+  }
+
+  @Test
   void theClockOfTheMachineIsFoundInStores() {
     String text =
         """

@@ -33,6 +33,11 @@ final class SourceRulesTest {
   }
 
   @Test
+  void theEndsOfListsAreNamed() {
+    holds(CallRules::endsOfLists);
+  }
+
+  @Test
   void coreTakesTimeAndChanceFromOutside() {
     holds(CallRules::timeAndChance);
   }

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 
 /** What a real browser shows of the console: on a phone, read-only, and without its database. */
 @Tag("long")
-@SuppressWarnings("try") // the orders only have to be there
 final class ConsolePagesIT {
   private static final Path SCREENSHOTS = Path.of("target", "screenshots");
   private static final int PHONE_WIDTH = 360;

@@ -97,7 +97,6 @@ final class ConsoleSearchTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the consumer only has to run
   void aCorrectedMessageIsFollowedFromItsOldText() throws Exception {
     orders.travel();
     Answer letter = console.open(console.search("bad-kept").target("/dead-letters/letter"));
@@ -182,7 +181,6 @@ final class ConsoleSearchTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the consumer only has to run
   void aGroupHasAppliedAMessageBeforeAnotherGroupReplayedIt() throws Exception {
     orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("loyalty"));
     orders.travel();
@@ -236,7 +234,6 @@ final class ConsoleSearchTest {
     orders.moveToRetryStore("delivery");
   }
 
-  @SuppressWarnings("try") // the consumer only has to run
   private void failInBilling() {
     try (ReliableConsumer _ =
         orders
@@ -274,7 +271,6 @@ final class ConsoleSearchTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the consumer only has to run
   void aMessageThatReusesAnIdIsNotCalledApplied() {
     try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
       Message payment = Message.to(orders.topic).key("anna").id("payment");

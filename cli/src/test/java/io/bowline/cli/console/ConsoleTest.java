@@ -225,7 +225,6 @@ final class ConsoleTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the relay only has to run
   void aMessageThatIsTooLargeIsParkedAgainUntilItsBodyIsReplaced() throws Exception {
     send(letter("a", "why"));
     JdbcSchema.of(database).create();

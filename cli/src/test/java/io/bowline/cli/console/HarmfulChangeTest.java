@@ -136,7 +136,6 @@ final class HarmfulChangeTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the relay only has to run
   void theCommandSaysThatAnOutboxHasParkedAKeyAgain() throws Exception {
     JdbcOutbox outbox = incident.outbox;
     incident.broker.limitMessages(50_000);

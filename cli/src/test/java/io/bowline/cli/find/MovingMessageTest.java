@@ -58,7 +58,6 @@ final class MovingMessageTest {
     assertEquals(List.of(orders.dead), reads.stream().filter(orders.dead::equals).toList());
   }
 
-  @SuppressWarnings("try") // the consumer only has to run
   private void moveToDeadLetters() {
     JdbcRetryStore retries = JdbcRetryStore.in(orders.database);
     StoredKeys keys = retries.keys(orders.topic, orders.billing);

@@ -458,7 +458,6 @@ final class RepairCommandsTest {
     assertEquals(3, relay().size());
   }
 
-  @SuppressWarnings("try") // the consumer only has to run
   private void process(Message message) {
     InMemoryBroker broker = InMemoryBroker.named("repair-" + UUID.randomUUID());
     try (Bowline bowline = Bowline.connect(broker.address());

@@ -81,7 +81,6 @@ final class FindCommandTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the consumer only has to run
   void aMessageIsAppliedIfAGroupHasRecordedItsIdHeader() {
     try (ReliableProducer shop = orders.bowline.producer("shop").open();
         JdbcInbox inbox = JdbcInbox.in(orders.database, orders.billing).open();

@@ -277,10 +277,10 @@ public final class GapDetector {
   public List<Gap> takeDueGaps(long nowMillis) {
     List<Gap> gaps = new ArrayList<>();
     for (GapEvent one : takeGapEvents(nowMillis)) {
-      if (one instanceof GapEvent.GapFound found) {
-        gaps.add(found.gap());
-      } else if (one instanceof GapEvent.GapChanged changed) {
-        gaps.add(changed.gap());
+      switch (one) {
+        case GapEvent.GapFound found -> gaps.add(found.gap());
+        case GapEvent.GapChanged changed -> gaps.add(changed.gap());
+        default -> {}
       }
     }
     return gaps;

@@ -456,8 +456,8 @@ public final class RelayEngine implements AutoCloseable {
     backlogCounter.healthProblem().ifPresent(stalled::add);
     leases.healthProblem().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
-    brokerReachability.reasonToYieldLanes().ifPresent(why -> stalled.add(0, why));
-    brokerChangeHold.reason().ifPresent(why -> stalled.add(0, why));
+    brokerReachability.reasonToYieldLanes().ifPresent(why -> stalled.addFirst(why));
+    brokerChangeHold.reason().ifPresent(why -> stalled.addFirst(why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }

@@ -226,7 +226,6 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aStageIsDoneOnceItCompletedAndReleasedIfItFailed() throws InterruptedException {
     CompletableFuture<Void> stage = new CompletableFuture<>();
     fixture.builder.dedupe(store).deadLetters("dead");

@@ -94,7 +94,6 @@ class ConsumerWindowTest {
     assertEquals(0, joined.get());
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
   private void starts() throws InterruptedException {
     try (var _ = fixture.builder.start(new One())) {
       ScriptedSubscription member = fixture.broker.nextSubscription();

@@ -72,7 +72,6 @@ class ConsumerFailuresTest {
         InterruptedException.class,
         Throwable.class
       })
-  @SuppressWarnings("try") // a consumer runs while the block does
   void anyThrowableIsTriedAgain(Class<? extends Throwable> type) throws InterruptedException {
     fixture.builder.concurrency(1);
     List<String> begun = new CopyOnWriteArrayList<>();
@@ -107,7 +106,6 @@ class ConsumerFailuresTest {
 
   /** A stack that is full while the handler unwinds is empty again where the engine catches. */
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aRealStackOverflowIsTriedAgain() throws InterruptedException {
     fixture.builder.concurrency(1);
     List<Integer> attempts = new CopyOnWriteArrayList<>();

@@ -142,7 +142,6 @@ final class OutboxResendTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aConsumerWithAnInboxAppliesItOnce() throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, "beans").purgeByHand().open();
         var _ = bowline.consumer(TOPIC, "beans").start(inbox.handler(this::apply));

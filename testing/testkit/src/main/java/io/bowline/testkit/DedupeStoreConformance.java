@@ -92,7 +92,7 @@ public abstract class DedupeStoreConformance {
     Patience.until(
         messageId + " can be claimed",
         () -> {
-          answers.add(0, store.claim(dedupeKey(messageId)));
+          answers.addFirst(store.claim(dedupeKey(messageId)));
           assertFalse(answers.getFirst() instanceof Answer.Done, "it was never marked as done");
           return answers.getFirst() instanceof Answer.Mine;
         },

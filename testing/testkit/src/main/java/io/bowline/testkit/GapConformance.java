@@ -108,7 +108,6 @@ public abstract class GapConformance extends FaultConformance {
   }
 
   // The consumers are never referenced: they only need to run during the try blocks.
-  @SuppressWarnings("try")
   private static void assertNoGapWhileMembersChange(MessageLossScenario scenario) {
     try (var _ = scenario.startMember()) {
       for (int round = 0; round < ROUNDS; round++) {

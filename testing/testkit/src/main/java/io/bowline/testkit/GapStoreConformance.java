@@ -552,7 +552,7 @@ public abstract class GapStoreConformance {
           try {
             return answers.add(storeCall.get());
           } catch (RuntimeException notYet) {
-            failures.add(0, notYet);
+            failures.addFirst(notYet);
             return false;
           }
         },

@@ -127,7 +127,6 @@ final class FailedOrdersIT {
   }
 
   /** The samples name their topics, so each has a broker of its own. */
-  @SuppressWarnings("try")
   private void assertMarksOnce(BrokerServer broker, boolean spring) throws Exception {
     try (broker;
         Bowline bowline = Patience.connect(broker.address())) {

@@ -37,7 +37,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** A group has processed the order "first", and the next release has another group instead. */
 @Isolated("Spring Boot sets up the logging anew")
-@SuppressWarnings({"try", "NullAway.Init"})
+@SuppressWarnings("NullAway.Init")
 final class RenamedGroupIT {
   private final String topic = "orders-" + UUID.randomUUID();
   private final String billing = "billing-" + topic;

@@ -141,7 +141,6 @@ final class SerializerPair<T> {
     return serializerOrDeserializer;
   }
 
-  @SuppressWarnings("try") // closes both, also if one fails
   void close() {
     if (closed.compareAndSet(false, true)) {
       try (var _ = serializer;

@@ -187,7 +187,7 @@ public final class MultiKeyBatcher implements HandlerCallBatcher {
       return false;
     }
     List<KeyQueue> queues = new ArrayList<>(call.otherQueuesInBatch());
-    queues.add(0, call.queue);
+    queues.addFirst(call.queue);
     queues.forEach(queue -> queue.onCallEnded(false));
     call.firstMessage.endWork();
     if (waits) {

@@ -53,17 +53,15 @@ final class GapReporter {
   }
 
   void report(GapEvent news) {
-    if (news instanceof GapEvent.GapFound found) {
-      log.warn("Missing numbers: {}", found.gap());
-      countAndNotifyListener(found.gap());
-    } else if (news instanceof GapEvent.GapChanged changed) {
-      reportChangedGap(changed.gap());
-    } else if (news instanceof GapEvent.NumbersUnchecked unchecked) {
-      reportUncheckedNumbers(unchecked);
-    } else if (news instanceof GapEvent.ChainStateExpired forgotten) {
-      reportForgottenEpoch(forgotten);
-    } else if (news instanceof GapEvent.GapEvicted dropped) {
-      reportDroppedGap(dropped);
+    switch (news) {
+      case GapEvent.GapFound found -> {
+        log.warn("Missing numbers: {}", found.gap());
+        countAndNotifyListener(found.gap());
+      }
+      case GapEvent.GapChanged changed -> reportChangedGap(changed.gap());
+      case GapEvent.NumbersUnchecked unchecked -> reportUncheckedNumbers(unchecked);
+      case GapEvent.ChainStateExpired forgotten -> reportForgottenEpoch(forgotten);
+      case GapEvent.GapEvicted dropped -> reportDroppedGap(dropped);
     }
   }
 

@@ -94,22 +94,25 @@ public final class DedupeClaimTracker {
       return false;
     }
     releaseOwnedClaim(inFlight); // of a call that was broken off
-    Answer answer = claim(inFlight);
-    if (answer instanceof Answer.Mine) {
-      if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
-          || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
-        // The wait for the claim is over; other back-offs keep growing.
-        inFlight.attempts.resetDeferralCount();
+    return switch (claim(inFlight)) {
+      case Answer.Mine _ -> {
+        if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
+            || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
+          // The wait for the claim is over; other back-offs keep growing.
+          inFlight.attempts.resetDeferralCount();
+        }
+        yield true;
       }
-      return true;
-    }
-    if (answer instanceof Answer.Busy busy) {
-      meters.claimedByOthers().increment();
-      throw new ClaimBusy(busy.left());
-    }
-    meters.alreadyProcessed().increment();
-    log.debug("{} was processed before, and is not handled again", inFlight.message);
-    return false;
+      case Answer.Busy busy -> {
+        meters.claimedByOthers().increment();
+        throw new ClaimBusy(busy.left());
+      }
+      case Answer.Done _ -> {
+        meters.alreadyProcessed().increment();
+        log.debug("{} was processed before, and is not handled again", inFlight.message);
+        yield false;
+      }
+    };
   }
 
   private Answer claim(InFlightMessage inFlight) {
@@ -125,12 +128,12 @@ public final class DedupeClaimTracker {
         releaseClaim(inFlight, mine.claim());
       }
       String ownId = identity.dedupeIdOf(message);
-      Answer answer = claimId(message, ownId);
-      if (answer instanceof Answer.Mine own) {
-        answer = claimContentIfWithoutId(inFlight, own);
-      } else if (answer instanceof Answer.Done) {
-        answer = claimLetterOfFurtherGroup(inFlight, ownId);
-      }
+      Answer answer =
+          switch (claimId(message, ownId)) {
+            case Answer.Mine own -> claimContentIfWithoutId(inFlight, own);
+            case Answer.Done _ -> claimLetterOfFurtherGroup(inFlight, ownId);
+            case Answer.Busy busy -> busy;
+          };
       if (answer instanceof Answer.Mine mine) {
         claimsByMessage.put(inFlight, mine.claim());
       }

@@ -690,18 +690,19 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
     if (queue != null) {
       queue.decrementInFlight();
     }
-    if (next instanceof RetryDecision.TryAgain later) {
-      send.state = State.FAILED;
-      sequenceAssigner.recordFailure(send);
+    switch (next) {
+      case RetryDecision.TryAgain later -> {
+        send.state = State.FAILED;
+        sequenceAssigner.recordFailure(send);
 
-      dispatcher.reportRetry(send, failure);
-      if (queue == null) {
-        dispatcher.threads.scheduleRetry(later.delayNanos(), () -> resendUnkeyed(send));
-      } else {
-        queue.addFailed(send, later.delayNanos());
+        dispatcher.reportRetry(send, failure);
+        if (queue == null) {
+          dispatcher.threads.scheduleRetry(later.delayNanos(), () -> resendUnkeyed(send));
+        } else {
+          queue.addFailed(send, later.delayNanos());
+        }
       }
-    } else if (next instanceof RetryDecision.GiveUp over) {
-      giveUp(send, over.outcome(), over.reason(), failure);
+      case RetryDecision.GiveUp over -> giveUp(send, over.outcome(), over.reason(), failure);
     }
     if (queue != null) {
       scheduleRetryOrSendNext(queue, now);

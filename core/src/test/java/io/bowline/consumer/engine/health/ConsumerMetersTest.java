@@ -141,7 +141,6 @@ class ConsumerMetersTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void withoutARegistryTheBrokerIsNotAsked() throws InterruptedException {
     ScriptedTransport unmeasured = new ScriptedTransport().topic("orders", 1);
     AtomicInteger questions = new AtomicInteger();

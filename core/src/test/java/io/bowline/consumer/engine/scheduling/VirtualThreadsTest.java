@@ -25,7 +25,6 @@ class VirtualThreadsTest {
     fixture.close();
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
   private Thread handlersThread() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>();
     try (ReliableConsumer _ = fixture.builder.start(_ -> thread.set(Thread.currentThread()))) {

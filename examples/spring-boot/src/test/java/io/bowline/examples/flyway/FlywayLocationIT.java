@@ -149,7 +149,6 @@ final class FlywayLocationIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"postgresql", "mariadb"})
-  @SuppressWarnings("try") // the transaction only has to be open
   void anOrdinaryStartWaitsForNoHandlerAndLogsNoExistingTable(String vendor, CapturedOutput log)
       throws SQLException {
     DataSource database = createDatabase(vendor);
@@ -165,7 +164,6 @@ final class FlywayLocationIT {
 
   @ParameterizedTest
   @CsvSource({"tables, postgresql", "tables, mariadb", "flyway, postgresql", "flyway, mariadb"})
-  @SuppressWarnings("try") // the transaction only has to be open
   void aStartThatMissesItsLockFailsWithTheCauseAndTheNextOnesWork(String folder, String vendor)
       throws SQLException {
     DataSource database = createDatabase(vendor);

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The holders of leases share a pool of one connection with an application that exhausts it. */
-@SuppressWarnings("try")
 final class LeasesInBusyPoolTest {
   private static final Duration LEASE = Duration.ofSeconds(3);
 

@@ -142,7 +142,6 @@ final class DurableCompactionKillsIT {
         .toList();
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
   private void checkThatAllArrives(Path database) {
     try (Bowline bowline = Patience.connect(address);
         var _ = bowline.consumer(topic, "all").start(this::recordArrival);

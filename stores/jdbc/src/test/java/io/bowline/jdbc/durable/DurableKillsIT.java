@@ -111,7 +111,6 @@ final class DurableKillsIT {
     return missing.size() + " of " + stored.size() + " missing: " + missing;
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
   private void checkThatAllArrives() throws Exception {
     try (Bowline bowline = connect();
         var _ = bowline.consumer(topic, "all").start(this::noteArrival);

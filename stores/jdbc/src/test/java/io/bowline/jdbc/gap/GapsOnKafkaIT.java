@@ -126,7 +126,6 @@ final class GapsOnKafkaIT {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void recordsDeletedWhileNoMemberRunsAreNamedByTheNext() throws Exception {
     try (var _ = start()) {
       send(5);
@@ -148,7 +147,6 @@ final class GapsOnKafkaIT {
 
   @Test
   @Tag("long")
-  @SuppressWarnings("try") // a consumer runs while the block does
   void whileTheDatabaseIsAwayNothingIsAcknowledgedAndThenAllIs() {
     try (ReliableConsumer consumer = start()) {
       send(5);

@@ -90,7 +90,6 @@ final class OutboxOutagesIT {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void committedMessagesArriveInOrderAfterOutagesOfDatabaseAndBroker() throws Exception {
     try (OutboxRelay relay =
             OutboxRelay.of(outbox, bowline.producer("trades"))

@@ -163,7 +163,6 @@ final class OutboxRestoreIT {
   }
 
   @Test
-  @SuppressWarnings("try") // relay and consumer only have to run
   void aVersionGuardAppliesTheMessagesOfAnUnparkedKey() throws Exception {
     JdbcOutbox numbered = outbox.keySequences(name);
     JdbcVersionGuard guard =

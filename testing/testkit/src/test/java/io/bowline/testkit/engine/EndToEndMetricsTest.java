@@ -96,7 +96,6 @@ final class EndToEndMetricsTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void theBacklogOfAGroupIsCountedOnceForAllMembers() {
     bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
     Receipt first = producer.send(Message.to("orders").text("1")).join();

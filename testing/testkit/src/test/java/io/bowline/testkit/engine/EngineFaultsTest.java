@@ -141,7 +141,6 @@ class EngineFaultsTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void membersComeAndGoWithoutLossInversionOrFalseAlarm() {
     Random random = new Random(1);
     try (ReliableProducer producer = producer();
@@ -159,7 +158,6 @@ class EngineFaultsTest {
     assertEquals(List.of(), gaps, "false alarms");
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
   private void aSecondMemberComesAndGoes(Random random, int workDone) {
     try (var _ = consumer(random)) {
       Patience.until("some work is done", () -> ledger.all().size() > workDone);

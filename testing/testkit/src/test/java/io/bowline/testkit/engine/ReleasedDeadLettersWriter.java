@@ -35,7 +35,6 @@ final class ReleasedDeadLettersWriter {
   static final String EARLIER_FAILURES = "dead-letters-2.txt";
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void write() throws IOException {
     try (ReplayFixture fixture = new ReplayFixture();
         ReliableConsumer _ =
@@ -80,7 +79,6 @@ final class ReleasedDeadLettersWriter {
 
   /** What a failing listener of the dead letters leaves, and what replays then append for it. */
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void writeEarlierFailures() throws IOException {
     try (ReplayFixture fixture = new ReplayFixture()) {
       fixture

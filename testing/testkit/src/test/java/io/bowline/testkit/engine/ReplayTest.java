@@ -44,7 +44,6 @@ class ReplayTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aDeadLetterGoesBackToItsTopicAndIsHandled() {
     AtomicBoolean fixed = new AtomicBoolean();
     AtomicInteger handled = new AtomicInteger();
@@ -204,7 +203,6 @@ class ReplayTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterReplayedTooOftenStaysAndIsReported() {
     try (ReliableConsumer _ =
         fixture.consumer(_ -> {
@@ -225,7 +223,6 @@ class ReplayTest {
 
   /** Otherwise a replay would run in circles with a consumer that still fails. */
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterThatFailsAgainIsLeftToTheNextReplay() {
     try (ReliableConsumer _ =
         fixture.consumer(_ -> {

@@ -104,7 +104,6 @@ class TypedMessagesTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aValueArrivesAsItWasSent() {
     try (var _ = consumer()) {
       send(Message.to("counts").body(100, codec));
@@ -115,7 +114,6 @@ class TypedMessagesTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void anUndecodableMessageIsDeadLetteredAtOnceAndUnchanged() {
     try (var _ = consumer()) {
       send(Message.to("counts").id("id-1").header("h", "v").text("s3cret"));
@@ -137,7 +135,6 @@ class TypedMessagesTest {
   }
 
   @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
   void aTransientDecodingFailureIsRetried() {
     codec.outages = 2;
     try (var _ = consumer()) {

@@ -340,7 +340,7 @@ public final class KafkaTopicProvisioner {
     Optional<TransportException> refusal = Optional.empty();
     List<TopicDefinition> choices = new ArrayList<>(wanted.withFallbacks());
     maxDeadLetterBytes(topic)
-        .ifPresent(bytes -> choices.add(0, wanted.withSetting(MAX_MESSAGE_BYTES_SETTING, bytes)));
+        .ifPresent(bytes -> choices.addFirst(wanted.withSetting(MAX_MESSAGE_BYTES_SETTING, bytes)));
     for (TopicDefinition each : choices) {
       try {
         TopicDefinition created = createWithLongestRetention(each, tried);

@@ -73,7 +73,7 @@ public final class TransactionTracker implements BeanPostProcessor, SmartInitial
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(new BoundaryListener(manager, immediateAppends));
       if (HAS_JDBC) {
-        listeners.add(0, new ConnectionWatcher(manager, this::mayUseStores));
+        listeners.addFirst(new ConnectionWatcher(manager, this::mayUseStores));
         UnitOfWorkFinder.setFrameworkLookup(TrackedTransaction::findUnit);
         UnitOfWorkFinder.setTimeLimits(SpringTransactionConnections::findTimeLeftOf);
       }

@@ -90,8 +90,8 @@ public record NumberRanges(List<Range> ranges) {
     List<Range> all = new ArrayList<>(ranges);
     while (all.size() > MAX_RANGES) {
       if (all.get(1).to() <= mergeUpTo) {
-        Range lowest = all.remove(0);
-        all.set(0, new Range(lowest.from(), all.get(0).to()));
+        Range lowest = all.removeFirst();
+        all.set(0, new Range(lowest.from(), all.getFirst().to()));
       } else {
         all.removeLast();
       }

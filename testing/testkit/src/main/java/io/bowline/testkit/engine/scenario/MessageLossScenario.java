@@ -129,7 +129,6 @@ public final class MessageLossScenario {
   }
 
   /** Runs a member until it has processed this many messages of each lane. */
-  @SuppressWarnings("try") // the consumer only needs to run during the try block
   public void sendAndConsume(int messagesPerLane) {
     try (var _ = startMember()) {
       send(messagesPerLane);
@@ -141,7 +140,6 @@ public final class MessageLossScenario {
    * Runs a member until it has processed this many messages of each lane and reported all lost
    * ones.
    */
-  @SuppressWarnings("try") // the consumer only needs to run during the try block
   public void consumeUntilLossesReported(int messagesPerLane) {
     try (var _ = startMember()) {
       send(messagesPerLane);

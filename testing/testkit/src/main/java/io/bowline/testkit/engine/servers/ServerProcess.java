@@ -91,7 +91,7 @@ public final class ServerProcess implements AutoCloseable {
   public static List<String> prefixWithSetsid(List<String> command) {
     List<String> words = new ArrayList<>(command);
     if (HostSystem.IS_LINUX && Files.isExecutable(Path.of(SETSID_EXECUTABLE))) {
-      words.add(0, SETSID_EXECUTABLE);
+      words.addFirst(SETSID_EXECUTABLE);
     }
     return words;
   }
