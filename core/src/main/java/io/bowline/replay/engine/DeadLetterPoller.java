@@ -16,7 +16,7 @@ final class DeadLetterPoller {
   private static final int POLL_BYTES = 4 << 20;
 
   private final Subscription subscription;
-  private final ReplayLimits limits;
+
   private final ReplayTimeBudget timeBudget;
   private final DeadLetterCountdown countdown;
   private long lastProgressNanos;
@@ -25,12 +25,10 @@ final class DeadLetterPoller {
   private int largestLetterBytes;
 
   DeadLetterPoller(
-      Subscription subscription,
-      ReplayLimits limits,
-      ReplayTimeBudget timeBudget,
-      DeadLetterCountdown countdown) {
+      Subscription subscription, ReplayTimeBudget timeBudget, DeadLetterCountdown countdown) {
+
     this.subscription = subscription;
-    this.limits = limits;
+
     this.timeBudget = timeBudget;
     this.countdown = countdown;
     this.lastProgressNanos = timeBudget.nowNanos();

@@ -62,7 +62,7 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
             new SubscriptionSpec(
                 selection.topic(), selection.readingGroup(), limits.maxUnacknowledged()),
             this);
-    this.reader = new DeadLetterPoller(subscription, limits, time, countdown);
+    this.reader = new DeadLetterPoller(subscription, time, countdown);
     try {
       subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
     } catch (RuntimeException refused) {

@@ -140,7 +140,7 @@ final class WriteBackReplayPass implements LaneListener {
             .transport()
             .subscribe(
                 new SubscriptionSpec(request.topic(), request.readingGroup(), unsettled), this);
-    this.reader = new DeadLetterPoller(subscription, limits, time, countdown);
+    this.reader = new DeadLetterPoller(subscription, time, countdown);
     this.backlogCountedAtNanos = clock.nanos();
   }
 
