@@ -95,6 +95,9 @@ other_clients() {
   with_client com.h2database:h2:2.6.260 stores/jdbc DamagedFileTest,DamagedMessagesTest,DurableProducerTest,JdbcInboxTest,JdbcOutboxTest
   with_client org.mariadb.jdbc:mariadb-java-client:3.5.8 stores/jdbc JdbcInboxIT,JdbcOutboxIT
   with_client io.micrometer:micrometer-core:1.15.12 core ObservabilityPageTest
+  step "The serializers of Apicurio 2"
+  maven package -am -pl codecs/kafka -Papicurio-2 -Dtest=KafkaCodecTest
+  require_run KafkaCodecTest
   step "Spring Boot 4.0.10"
   maven package -am -pl spring-boot/boot-4 -Pboot-4 \
     -Dboot-4.version=4.0.10 -Dboot-4.spring=7.0.11 -Dboot-4.hibernate=7.2.25.Final \

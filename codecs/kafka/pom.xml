@@ -14,7 +14,11 @@
   <description>Kafka's serializers and deserializers as codecs, on any broker</description>
 
   <properties>
-    <apicurio.version>2.6.13.Final</apicurio.version>
+    <!-- The newest release of which the build could download all serializers. -->
+    <apicurio.version>3.1.7</apicurio.version>
+    <apicurio.avro>apicurio-registry-avro-serde-kafka</apicurio.avro>
+    <apicurio.protobuf>apicurio-registry-protobuf-serde-kafka</apicurio.protobuf>
+    <apicurio-registry.version>3.3.3</apicurio-registry.version>
   </properties>
 
   <dependencies>
@@ -42,28 +46,15 @@
     </dependency>
     <dependency>
       <groupId>io.apicurio</groupId>
-      <artifactId>apicurio-registry-serdes-avro-serde</artifactId>
+      <artifactId>${apicurio.avro}</artifactId>
       <version>${apicurio.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.apicurio</groupId>
-      <artifactId>apicurio-registry-serdes-protobuf-serde</artifactId>
+      <artifactId>${apicurio.protobuf}</artifactId>
       <version>${apicurio.version}</version>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- The exceptions of Apicurio 3, whose client cannot share a class path with version 2. -->
-      <groupId>com.microsoft.kiota</groupId>
-      <artifactId>microsoft-kiota-abstractions</artifactId>
-      <version>1.9.3</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -95,7 +86,16 @@
 
   <profiles>
     <profile>
-      <!-- Apicurio's registry is a download of 140 MB, so only the long tier has it. -->
+      <!-- Many services still have these serializers, which throw other exceptions. The long tier tests them. -->
+      <id>apicurio-2</id>
+      <properties>
+        <apicurio.version>2.6.13.Final</apicurio.version>
+        <apicurio.avro>apicurio-registry-serdes-avro-serde</apicurio.avro>
+        <apicurio.protobuf>apicurio-registry-serdes-protobuf-serde</apicurio.protobuf>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Apicurio's registry is a large download, so only the long tier has it. -->
       <id>long</id>
       <activation>
         <property>
@@ -120,7 +120,7 @@
                     <artifactItem>
                       <groupId>io.apicurio</groupId>
                       <artifactId>apicurio-registry-app</artifactId>
-                      <version>${apicurio.version}</version>
+                      <version>${apicurio-registry.version}</version>
                       <type>tar.gz</type>
                       <classifier>all</classifier>
                     </artifactItem>

@@ -18,11 +18,13 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes what deserializers throw. They use the same few classes for an outage and for a bad
@@ -47,11 +49,9 @@ final class SerdeFailureClassifier {
           "java.net.http.HttpConnectTimeoutException",
           "io.vertx.core.http.HttpClosedException");
 
-  private static final Set<String> UNKNOWN_SCHEMA_EXCEPTIONS =
-      Set.of(
-          APICURIO_EXCEPTION_PACKAGE + "ArtifactNotFoundException",
-          APICURIO_EXCEPTION_PACKAGE + "ContentNotFoundException",
-          APICURIO_EXCEPTION_PACKAGE + "VersionNotFoundException");
+  /** The names that Apicurio's registry gives to its errors for an unknown schema id. */
+  private static final Set<String> UNKNOWN_SCHEMA_ERRORS =
+      Set.of("ArtifactNotFoundException", "ContentNotFoundException", "VersionNotFoundException");
 
   /**
    * The error messages of Apicurio's deserializer for a body without a schema id, with and without
@@ -102,6 +102,7 @@ final class SerdeFailureClassifier {
             .anyMatch(cause ->
                 OUTAGE_EXCEPTIONS.contains(cause.getClass().getName())
                     || isHttpFailureWithoutStatus(cause)
+                    || isUnreadableErrorResponse(cause)
                     || httpStatusOf(cause) >= 500
                     || RETRYABLE_HTTP_STATUSES.contains(httpStatusOf(cause)));
   }
@@ -114,6 +115,18 @@ final class SerdeFailureClassifier {
     return isThrownByHttpClient(cause)
         && !(cause instanceof FileNotFoundException)
         && httpStatusOf(cause) == 0;
+  }
+
+  /**
+   * Whether the client of Apicurio 3 failed to parse an error response, and so lost its status. The
+   * registry's own errors are JSON, so this one is from a proxy or a login in front of it.
+   */
+  private static boolean isUnreadableErrorResponse(Throwable cause) {
+    return !isKiotaException(cause)
+        && Stream.of(cause.getStackTrace())
+            .anyMatch(frame ->
+                frame.getClassName().startsWith("io.kiota.http.")
+                    && frame.getMethodName().equals("throwIfFailedResponse"));
   }
 
   private static boolean isThrownByHttpClient(Throwable cause) {
@@ -131,18 +144,31 @@ final class SerdeFailureClassifier {
   }
 
   private static int kiotaStatusOf(Throwable cause) {
-    for (Class<?> type = cause.getClass(); type != null; type = type.getSuperclass()) {
-      if (type.getName().equals(KIOTA_EXCEPTION)) {
-        try {
-          return type.getMethod("getResponseStatusCode").invoke(cause) instanceof Integer status
-              ? status
-              : 0;
-        } catch (ReflectiveOperationException _) {
-          return 0;
-        }
-      }
+    return readKiotaProperty(cause, "getResponseStatusCode") instanceof Integer status ? status : 0;
+  }
+
+  /**
+   * The name of an error of Apicurio's registry; empty for other exceptions. The client of version
+   * 2 has a class for each name, and that of version 3 has one class with the name as a property.
+   */
+  private static String apicurioErrorNameOf(Throwable cause) {
+    if (cause.getClass().getName().startsWith(APICURIO_EXCEPTION_PACKAGE)) {
+      return cause.getClass().getSimpleName();
     }
-    return 0;
+    return readKiotaProperty(cause, "getName") instanceof String name ? name : "";
+  }
+
+  private static @Nullable Object readKiotaProperty(Throwable cause, String getter) {
+    try {
+      return isKiotaException(cause) ? cause.getClass().getMethod(getter).invoke(cause) : null;
+    } catch (ReflectiveOperationException _) {
+      return null;
+    }
+  }
+
+  private static boolean isKiotaException(Throwable cause) {
+    return Stream.<Class<?>>iterate(cause.getClass(), Objects::nonNull, Class::getSuperclass)
+        .anyMatch(type -> type.getName().equals(KIOTA_EXCEPTION));
   }
 
   /**
@@ -166,7 +192,7 @@ final class SerdeFailureClassifier {
   private static Optional<String> describeBodyDefect(Throwable cause) {
     String name = cause.getClass().getName();
     String text = Objects.toString(cause.getMessage(), "");
-    if (UNKNOWN_SCHEMA_EXCEPTIONS.contains(name)
+    if (UNKNOWN_SCHEMA_ERRORS.contains(apicurioErrorNameOf(cause))
         || registryResponseOf(cause).endsWith(SCHEMA_NOT_FOUND_SUFFIX)) {
       return Optional.of("the registry does not know its schema id");
     }

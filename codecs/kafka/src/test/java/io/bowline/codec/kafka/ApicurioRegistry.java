@@ -25,19 +25,24 @@ final class ApicurioRegistry implements AutoCloseable {
     assertTrue(Files.isDirectory(JARS), JARS + " is missing: run this test by ./verify --long");
     String database = "jdbc:h2:file:" + folder.path().resolve("schemas") + ";WRITE_DELAY=0";
     JavaCommand java =
-        JavaCommand.of(JARS + "/*", "io.quarkus.runner.GeneratedMain", List.of())
+        JavaCommand.of(
+                JARS.resolve("quarkus-run.jar").toString(),
+                "io.quarkus.bootstrap.runner.QuarkusEntryPoint",
+                List.of())
             .maxHeap("384m")
             .options(
                 List.of(
                     "-Dquarkus.http.host=127.0.0.1",
                     "-Dquarkus.http.port=" + port,
-                    "-Dquarkus.datasource.jdbc.url=" + database));
+                    "-Dquarkus.management.host=127.0.0.1",
+                    "-Dquarkus.management.port=" + FreePorts.take(1).getFirst(),
+                    "-Dapicurio.datasource.url=" + database));
     process = folder.newProcess("registry", java.toList(), ServerWorkspace.MINIMAL_ENVIRONMENT);
     start();
   }
 
   String url() {
-    return "http://127.0.0.1:" + port + "/apis/registry/v2";
+    return "http://127.0.0.1:" + port + Format.REGISTRY_PATH;
   }
 
   void start() {

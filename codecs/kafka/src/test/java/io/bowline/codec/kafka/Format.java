@@ -2,7 +2,6 @@
 package io.bowline.codec.kafka;
 
 import com.google.protobuf.StringValue;
-import io.apicurio.registry.serde.SerdeConfig;
 import io.apicurio.registry.serde.avro.AvroKafkaDeserializer;
 import io.apicurio.registry.serde.avro.AvroKafkaSerializer;
 import io.apicurio.registry.serde.protobuf.ProtobufKafkaDeserializer;
@@ -28,6 +27,14 @@ enum Format {
   PROTOBUF_ID_IN_HEADER,
   PROTOBUF_ID_IN_BODY;
 
+  /** The profile "apicurio-2" puts the serializers of that version on the class path instead. */
+  static final boolean APICURIO_2 =
+      Format.class.getResource("/io/apicurio/registry/serde/SerdeConfig.class") != null;
+
+  static final String REGISTRY_PATH = APICURIO_2 ? "/apis/registry/v2" : "/apis/registry/v3";
+  static final String ID_HEADER =
+      APICURIO_2 ? "apicurio.value.globalId" : "apicurio.value.contentId";
+
   private boolean isAvro() {
     return this == AVRO_ID_IN_HEADER || this == AVRO_ID_IN_BODY;
   }
@@ -52,13 +59,13 @@ enum Format {
         serializerClass().getName(),
         "value.deserializer",
         deserializerClass().getName(),
-        SerdeConfig.REGISTRY_URL,
+        "apicurio.registry.url",
         registry,
-        SerdeConfig.AUTO_REGISTER_ARTIFACT,
+        "apicurio.registry.auto-register",
         "true",
-        SerdeConfig.RETRY_COUNT,
+        "apicurio.registry.retry-count",
         "0",
-        SerdeConfig.ENABLE_HEADERS,
+        "apicurio.registry.headers.enabled",
         String.valueOf(hasIdInHeader()));
   }
 
@@ -87,7 +94,7 @@ enum Format {
   /** The message with an id that its registry has not given. */
   Message withUnknownId(Message message) {
     if (hasIdInHeader()) {
-      return message.binaryHeader("apicurio.value.globalId", new byte[] {1, 0, 0, 0, 0, 0, 0, 0});
+      return message.binaryHeader(ID_HEADER, new byte[] {0, 0, 0, 0, 1, 0, 0, 0});
     }
     byte[] body = message.body().clone();
     body[1] = 1;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.microsoft.kiota.ApiExceptionBuilder;
 import io.bowline.Bowline;
 import io.bowline.codec.kafka.KafkaCodec.Failure;
 import io.bowline.consumer.ConsumerBuilder;
@@ -83,7 +82,7 @@ final class KafkaCodecTest {
     Object value = format.value("arabica");
     Headers headers = new RecordHeaders();
     byte[] body = format.serializer(registry.url()).serialize(TOPIC, headers, value);
-    assertEquals(format.hasIdInHeader(), headers.lastHeader("apicurio.value.globalId") != null);
+    assertEquals(format.hasIdInHeader(), headers.lastHeader(Format.ID_HEADER) != null);
     Object plainValue = format.deserializer(registry.url()).deserialize(TOPIC, headers, body);
     Message plain = order().body(body);
     for (Header header : headers) {
@@ -237,14 +236,26 @@ final class KafkaCodecTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"401,true", "503,true", "404,false"})
-  void anOutageIsRecognisedFromTheClientOfApicurio3(int status, boolean outage) {
-    KafkaCodec<byte[]> codec =
-        asking(_ -> {
-          throw new ApiExceptionBuilder().withResponseStatusCode(status).build();
-        });
-    Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
-    assertEquals(outage ? Postponed.class : SerializationException.class, thrown.getClass());
+  @CsvSource({"401,<html>Log in</html>", "500,<html>Error</html>", "502,<html>Bad gateway</html>"})
+  void anErrorPageOfAProxyIsAnOutage(int status, String page) {
+    Format format = Format.AVRO_ID_IN_BODY;
+    try (KafkaCodec<Object> codec = codec(format)) {
+      Received message = receivedWith(order().body(format.value("arabica"), codec).body());
+      registry.answers(status, page);
+      assertThrows(Postponed.class, () -> message.body(codec));
+    }
+  }
+
+  /** A wrong URL or a proxy answers so for every message. */
+  @Test
+  void aNotFoundThatIsNotTheRegistrysOwnIsNoUnknownId() {
+    Format format = Format.AVRO_ID_IN_BODY;
+    try (KafkaCodec<Object> codec = codec(format)) {
+      Received message = receivedWith(order().body(format.value("arabica"), codec).body());
+      registry.answers(404, "{\"message\":\"No route\"}");
+      Exception thrown = assertThrows(RuntimeException.class, () -> message.body(codec));
+      assertFalse(thrown instanceof Undecodable, thrown::toString);
+    }
   }
 
   @Test
@@ -398,6 +409,10 @@ final class KafkaCodecTest {
 
   private static Message order() {
     return Message.to(TOPIC).key("anna");
+  }
+
+  private static Received receivedWith(byte[] body) {
+    return Received.of(new Origin(TOPIC, 0, "0", "id"), null, Map.of(), body);
   }
 
   private static Received letter() {
