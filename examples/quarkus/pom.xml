@@ -10,7 +10,8 @@
   <description>A shop in Quarkus, with an outbox and an inbox in Jakarta transactions</description>
 
   <properties>
-    <quarkus.version>3.33.2</quarkus.version>
+    <!-- The build could not download all of Quarkus 4.0: it lacked quarkus-smallrye-health-dev and others. -->
+    <quarkus.version>3.40.2.1</quarkus.version>
     <quarkus.analytics.disabled>true</quarkus.analytics.disabled>
     <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
@@ -24,7 +25,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>io.quarkus</groupId>
+        <groupId>io.quarkus.platform</groupId>
         <artifactId>quarkus-bom</artifactId>
         <version>${quarkus.version}</version>
         <type>pom</type>
@@ -92,7 +93,7 @@
         <version>3.16.0</version>
       </plugin>
       <plugin>
-        <groupId>io.quarkus</groupId>
+        <groupId>io.quarkus.platform</groupId>
         <artifactId>quarkus-maven-plugin</artifactId>
         <version>${quarkus.version}</version>
         <executions>

@@ -15,7 +15,7 @@
 
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <kotlin.version>2.4.21</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -106,7 +106,8 @@
           <dependency>
             <groupId>org.jetbrains.kotlin</groupId>
             <artifactId>kotlin-maven-allopen</artifactId>
-            <version>${kotlin.version}</version>
+            <!-- The build could not download 2.5.0, and this one works with the newer compiler. -->
+            <version>2.4.21</version>
           </dependency>
         </dependencies>
       </plugin>

@@ -14,7 +14,7 @@
   <description>Runs the manual's sample for Micronaut Data JDBC</description>
 
   <properties>
-    <micronaut.version>4.10.8</micronaut.version>
+    <micronaut.version>5.2.11</micronaut.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

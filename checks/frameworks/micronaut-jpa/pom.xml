@@ -14,7 +14,8 @@
   <description>Runs the manual's sample for Micronaut Data JPA</description>
 
   <properties>
-    <micronaut.version>4.10.8</micronaut.version>
+    <!-- For Micronaut 5.2, 4.10.17 and 4.10.21, the build could not download Data JPA or its dependencies. -->
+    <micronaut.version>4.10.12</micronaut.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
