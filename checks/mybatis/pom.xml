@@ -14,6 +14,7 @@
   <description>Runs the service of the README with MyBatis-Plus, Druid, MySQL and RocketMQ</description>
 
   <properties>
+    <shardingsphere.version>5.5.3</shardingsphere.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- Boot's own versions of the libraries that the parent manages. -->
     <spring.version>6.2.19</spring.version>
@@ -33,6 +34,12 @@
         <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <!-- Boot's version is too old for ShardingSphere. -->
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-lang3</artifactId>
+        <version>3.22.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -84,8 +91,38 @@
     <dependency>
       <groupId>org.apache.shardingsphere</groupId>
       <artifactId>shardingsphere-jdbc</artifactId>
-      <!-- From 5.5.3 on, this artifact lacks modules that its driver needs to start. -->
-      <version>5.5.2</version>
+      <version>${shardingsphere.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Its driver does not start without these, and does not bring them. -->
+    <dependency>
+      <groupId>org.apache.shardingsphere</groupId>
+      <artifactId>shardingsphere-authority-simple</artifactId>
+      <version>${shardingsphere.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.shardingsphere</groupId>
+      <artifactId>shardingsphere-infra-data-source-pool-hikari</artifactId>
+      <version>${shardingsphere.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.shardingsphere</groupId>
+      <artifactId>shardingsphere-infra-url-absolutepath</artifactId>
+      <version>${shardingsphere.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.shardingsphere</groupId>
+      <artifactId>shardingsphere-jdbc-dialect-mysql</artifactId>
+      <version>${shardingsphere.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.shardingsphere</groupId>
+      <artifactId>shardingsphere-standalone-mode-repository-memory</artifactId>
+      <version>${shardingsphere.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

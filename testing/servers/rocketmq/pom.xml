@@ -44,10 +44,9 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- The version that RocketMQ brings itself. -->
       <groupId>org.javassist</groupId>
       <artifactId>javassist</artifactId>
-      <version>3.20.0-GA</version>
+      <version>3.33.0-GA</version>
       <optional>true</optional>
     </dependency>
     <dependency>
