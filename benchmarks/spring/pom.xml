@@ -14,6 +14,7 @@
   <description>One service written with the starter, by hand, and with other outboxes; never published</description>
 
   <properties>
+    <!-- gruelbox, Modulith and Namastack have later releases, which the build could not download. -->
     <gruelbox.version>4.2.268</gruelbox.version>
     <micrometer.version>1.18.1</micrometer.version>
     <modulith.version>2.1.1</modulith.version>

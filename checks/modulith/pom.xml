@@ -15,6 +15,7 @@
 
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
+    <!-- Of 2.2.0, the build could download only the BOM. -->
     <modulith.version>2.1.1</modulith.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -89,6 +90,7 @@
     <dependency>
       <groupId>org.springframework.modulith</groupId>
       <artifactId>spring-modulith-events-kafka</artifactId>
+      <!-- The newest release of this module that the build could download. -->
       <version>2.0.3</version>
     </dependency>
     <dependency>
