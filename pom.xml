@@ -141,7 +141,8 @@
     <jooq.version>3.21.10</jooq.version>
     <xml-bind.version>4.0.6</xml-bind.version>
     <mybatis.version>3.6.0</mybatis.version>
-    <liquibase.version>4.33.0</liquibase.version>
+    <!-- Only for tests: from 5 on, it is under the Functional Source License. -->
+    <liquibase.version>5.0.5</liquibase.version>
     <spring.version>7.1.1</spring.version>
     <!-- The line with long-term support, which Spring Boot 4 sets. -->
     <jackson.version>3.1.10</jackson.version>

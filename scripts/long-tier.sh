@@ -94,6 +94,7 @@ other_clients() {
   with_client com.h2database:h2:2.3.232 stores/jdbc DamagedMessagesTest,DurableProducerTest,JdbcInboxTest,JdbcOutboxTest
   with_client com.h2database:h2:2.6.260 stores/jdbc DamagedFileTest,DamagedMessagesTest,DurableProducerTest,JdbcInboxTest,JdbcOutboxTest
   with_client org.mariadb.jdbc:mariadb-java-client:3.5.8 stores/jdbc JdbcInboxIT,JdbcOutboxIT
+  with_client org.liquibase:liquibase-core:4.33.0 stores/jdbc LiquibaseIT
   with_client io.micrometer:micrometer-core:1.15.12 core ObservabilityPageTest
   step "The serializers of Apicurio 2"
   maven package -am -pl codecs/kafka -Papicurio-2 -Dtest=KafkaCodecTest

@@ -20,7 +20,7 @@
     <spring.version>6.2.19</spring.version>
     <spring-amqp-3.version>3.2.12</spring-amqp-3.version>
     <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
-    <hibernate.version>6.6.53.Final</hibernate.version>
+    <hibernate.version>6.6.59.Final</hibernate.version>
     <bowline.main-tests>contract</bowline.main-tests>
     <bowline.skip-in-main>false</bowline.skip-in-main>
   </properties>
@@ -107,14 +107,14 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>2.3.21</version>
+      <version>2.5.0</version>
       <optional>true</optional>
     </dependency>
     <!-- For listeners that return a Mono. -->
     <dependency>
       <groupId>io.projectreactor</groupId>
       <artifactId>reactor-core</artifactId>
-      <version>3.7.12</version>
+      <version>3.7.19</version>
       <optional>true</optional>
     </dependency>
     <!-- Health, whose classes Boot 4 has in a module of their own. -->
@@ -219,13 +219,13 @@
     <dependency>
       <groupId>org.hibernate.validator</groupId>
       <artifactId>hibernate-validator</artifactId>
-      <version>8.0.3.Final</version>
+      <version>8.0.6.Final</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-el</artifactId>
-      <version>10.1.46</version>
+      <version>10.1.63</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -16,7 +16,7 @@
   <properties>
     <parallel-consumer.version>0.5.3.3</parallel-consumer.version>
     <!-- With 4.4 its control thread ends by a NoClassDefFoundError, and nothing says so. -->
-    <parallel-consumer.kafka.version>4.3.1</parallel-consumer.kafka.version>
+    <parallel-consumer.kafka.version>4.3.2</parallel-consumer.kafka.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
