@@ -142,10 +142,10 @@
       <version>${narayana.version}</version>
       <scope>test</scope>
       <exclusions>
-        <!-- The former name of jakarta.cdi-api, with the same module. -->
+        <!-- The former group of CDI, whose jars have the same modules. -->
         <exclusion>
           <groupId>jakarta.enterprise</groupId>
-          <artifactId>jakarta.enterprise.cdi-api</artifactId>
+          <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
