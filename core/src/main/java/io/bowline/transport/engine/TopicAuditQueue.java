@@ -36,11 +36,13 @@ public final class TopicAuditQueue implements AutoCloseable {
   /** A broker to audit, with its address as the log shows it. */
   public record Broker(String address, BrokerAdmin admin) {}
 
-  private record Use(String brokerName, Audited audited) {
+  private record Use(String brokerName, Audited audited, boolean wasChosenByUser) {
+    /** An audit for groups only warns of other queues, for which a sender answers too. */
     boolean covers(Use other) {
       return brokerName.equals(other.brokerName)
           && audited.topic().equals(other.audited.topic())
           && audited.groups().containsAll(other.audited.groups())
+          && (wasChosenByUser || audited.groups().isEmpty() == other.audited.groups().isEmpty())
           && (other.audited.deadLetters().isEmpty()
               || other.audited.deadLetters().equals(audited.deadLetters()));
     }
@@ -63,7 +65,7 @@ public final class TopicAuditQueue implements AutoCloseable {
 
   /** Notes an audit that the caller has done and logged, so that neither is repeated. */
   public void recordAudit(String brokerName, String address, Audited use, TopicAudit audit) {
-    auditedUses.add(new Use(brokerName, use));
+    auditedUses.add(new Use(brokerName, use, true));
     audit.findings().forEach(one -> logged.add(new LoggedFinding(address, one)));
   }
 
@@ -79,7 +81,7 @@ public final class TopicAuditQueue implements AutoCloseable {
       Supplier<Optional<Broker>> broker,
       Audited topic,
       Consumer<TopicAudit> afterWarning) {
-    Use use = new Use(brokerName, topic);
+    Use use = new Use(brokerName, topic, false);
     if (isOpen() && auditedUses.stream().noneMatch(earlier -> earlier.covers(use))) {
       auditedUses.add(use);
       waiting.add(new WaitingAudit(use, broker, afterWarning));

@@ -13,6 +13,7 @@ import io.bowline.audit.Finding.Check;
 import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
+import io.bowline.transport.Await;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BrokerAdmin;
@@ -26,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 final class TopicAuditorTest {
@@ -278,5 +280,22 @@ final class TopicAuditorTest {
     broker.has("dead", durability, TopicAudit.FOR_EVER, findings);
     Finding finding = finding(BEANS.deadLetters("dead"), "dead-letters");
     return finding.status() + " " + finding.check().severity();
+  }
+
+  @Test
+  void aQueuedAuditForAGroupDoesNotReplaceThatOfASender() {
+    Finding fine = Check.critical("overflow", "topic beans").pass("none", "Nothing is dropped.");
+    broker.has("beans", Durability.REPLICATED_SYNC, Duration.ofDays(7), fine);
+    List<Finding> warned = new CopyOnWriteArrayList<>();
+    try (TopicAuditQueue queue = new TopicAuditQueue()) {
+      var target = Optional.of(new TopicAuditQueue.Broker("test://one", broker));
+      queue.add("", () -> target, BEANS.groups("service"), _ -> {});
+      queue.awaitAudits(Await.limit());
+
+      broker.has("beans", Durability.REPLICATED_SYNC, Duration.ofDays(7), LOSES);
+      queue.add("", () -> target, BEANS, audit -> warned.addAll(audit.findings()));
+      queue.awaitAudits(Await.limit());
+    }
+    assertEquals(List.of(LOSES), warned);
   }
 }
