@@ -94,8 +94,6 @@
     <bowline.style>-Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</bowline.style>
     <!-- A parameter of a lambda, or a variable, that is not used is called _. -->
     <bowline.unnamed>-Xep:UnnamedVariable:WARN -XepOpt:UnnamedVariable:OnlyRenameVariablesNamedUnused=false</bowline.unnamed>
-    <!-- A chain of tests of one value is a switch. -->
-    <bowline.switches>-Xep:IfChainToSwitch:WARN -XepOpt:IfChainToSwitch:EnableMain=true -XepOpt:IfChainToSwitch:EnableSafe=true</bowline.switches>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <!-- Where a module's tests are. Some modules run those of another one. -->
@@ -594,7 +592,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.style} ${bowline.unnamed} ${bowline.switches} ${bowline.errorprone}</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.style} ${bowline.unnamed} ${bowline.errorprone}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -4,6 +4,7 @@ package io.bowline.conventions;
 import static io.bowline.conventions.Findings.CORE;
 import static io.bowline.conventions.Findings.finds;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Each banned call is found at its line, where it is banned. */
@@ -27,6 +28,23 @@ final class CallRulesTest {
     finds(CallRules::timeAndChance, CORE, text, 2, 3, 4, 5, 6);
     finds(CallRules::timeAndChance, "core/src/test/java/io/bowline/", text);
     finds(CallRules::timeAndChance, "examples/src/main/java/io/bowline/", text);
+  }
+
+  @Test
+  void aChainOfTestsOfASealedTypeIsFound() {
+    String text =
+        """
+        sealed interface A {
+          record B() implements A {}
+          record C() implements A {}
+          default void a(Object one) {
+            if (one instanceof B b) {} else if (one instanceof A.C) {}
+            if (one instanceof B) {} else if (one instanceof String) {}
+          }
+        }
+        """;
+    var rules = new SealedTypeRules(List.of(new SourceFile("A.java", text)));
+    finds(rules::chainsOfTests, CORE, text, 5);
   }
 
   @Test

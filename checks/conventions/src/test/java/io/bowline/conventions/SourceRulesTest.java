@@ -33,6 +33,11 @@ final class SourceRulesTest {
   }
 
   @Test
+  void sealedTypesAreSwitchedOver() {
+    holds(new SealedTypeRules(FILES)::chainsOfTests);
+  }
+
+  @Test
   void theEndsOfListsAreNamed() {
     holds(CallRules::endsOfLists);
   }
