@@ -122,7 +122,7 @@ class ProducerLaneOrderTest {
     send(texts);
     List<Sent> inFlight = new ArrayList<>();
     for (String text : texts) {
-      inFlight.add(0, next(text));
+      inFlight.addFirst(next(text));
     }
     inFlight.forEach(sent -> sent.fail(Verdict.UNKNOWN));
     send("d1");

@@ -30,7 +30,7 @@ final class KafkaAdvertisedAddressIT {
           + " password=secret user_shop=secret;";
 
   private final List<Integer> ports = FreePorts.take(6);
-  private final ListenerConfig inner = ListenerConfig.plaintext("PLAINTEXT", ports.get(0));
+  private final ListenerConfig inner = ListenerConfig.plaintext("PLAINTEXT", ports.getFirst());
   private final ListenerConfig controller = ListenerConfig.plaintext("CONTROLLER", ports.get(1));
   private final ListenerConfig mapped =
       new ListenerConfig("MAPPED", "PLAINTEXT", ports.get(2), ports.get(3));

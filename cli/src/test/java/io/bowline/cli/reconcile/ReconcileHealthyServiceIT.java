@@ -137,7 +137,7 @@ final class ReconcileHealthyServiceIT {
     registries.add(registry);
     Bowline bowline =
         Bowline.at(shop.brokerAddress).connectTimeout(Patience.limit()).metrics(registry).connect();
-    replicas.add(0, bowline);
+    replicas.addFirst(bowline);
     return bowline;
   }
 
@@ -190,7 +190,7 @@ final class ReconcileHealthyServiceIT {
             .redirectErrorStream(true)
             .redirectOutput(Path.of("target", shop.topic + ".log").toFile())
             .start();
-    replicas.add(0, () -> older.destroyForcibly().waitFor());
+    replicas.addFirst(() -> older.destroyForcibly().waitFor());
     Patience.until("the last release bills orders", () -> shop.receiver.count("older_invoice") > 0);
     Patience.until(
         "the last release relays orders",

@@ -90,7 +90,7 @@ final class BrokenSentLogs {
         }
       }
       if (before != null) {
-        read.add(0, before);
+        read.addFirst(before);
       }
       return read;
     }

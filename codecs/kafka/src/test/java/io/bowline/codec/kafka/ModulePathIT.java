@@ -95,7 +95,7 @@ final class ModulePathIT {
 
   private String run(String tool, String... arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of(arguments));
-    command.add(0, Path.of(System.getProperty("java.home"), "bin", tool).toString());
+    command.addFirst(Path.of(System.getProperty("java.home"), "bin", tool).toString());
     Path output = folder.resolve(tool + ".log");
     Process process =
         new ProcessBuilder(command)

@@ -72,7 +72,7 @@ final class DedupeFailuresIT {
     String name = "dedupe-" + UUID.randomUUID();
     brokers.add(name);
     Bowline bowline = Bowline.connect("memory://" + name);
-    open.add(0, bowline);
+    open.addFirst(bowline);
     bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
     bowline.producer("shop").open().send(Message.to("orders").id(id).text("pay")).join();
     return bowline
