@@ -10,7 +10,6 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
-import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.MissingLoggerWarning;
 import io.bowline.engine.ParallelTasks;
@@ -68,7 +67,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  */
 @SuppressWarnings("exports")
-public final class Bowline extends HasInternals<Connected> implements AutoCloseable {
+public final class Bowline extends Connected.Owner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
 
   private final Connected broker;

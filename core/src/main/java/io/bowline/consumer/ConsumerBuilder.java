@@ -40,7 +40,6 @@ import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.startup.RenamedGroupCheck;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.gap.GapListener;
@@ -73,7 +72,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Settings of a consumer, all with safe defaults. Not thread-safe. */
 @SuppressWarnings("exports")
-public final class ConsumerBuilder extends HasInternals<ConsumerInternals> {
+public final class ConsumerBuilder extends ConsumerInternals.Owner {
   /** The default {@link #concurrency}: 16 handler threads. */
   public static final int DEFAULT_CONCURRENCY = 16;
 

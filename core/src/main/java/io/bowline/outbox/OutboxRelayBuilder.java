@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
-import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
-import io.bowline.engine.Internals;
 import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.outbox.engine.RelaySettings;
 import io.bowline.outbox.engine.store.CheckedAtRelayStart;
@@ -20,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** Settings of an {@link OutboxRelay}, all with safe defaults. Not thread-safe. */
 @SuppressWarnings("exports")
-public final class OutboxRelayBuilder extends HasInternals<RelayInternals> {
+public final class OutboxRelayBuilder extends RelayInternals.Owner {
   /** The default {@link #lease}: 10 s. */
   public static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
 
@@ -57,7 +55,7 @@ public final class OutboxRelayBuilder extends HasInternals<RelayInternals> {
 
   OutboxRelayBuilder(OutboxStore store, ProducerBuilder producer) {
     this.store = Objects.requireNonNull(store);
-    this.producer = Internals.of(producer);
+    this.producer = ProducerInternals.of(producer);
     this.registry = this.producer.broker().telemetry().meters().orElse(null);
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import io.bowline.engine.HasInternals;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Settings of a producer, all with safe defaults. Not thread-safe. */
 @SuppressWarnings("exports")
-public final class ProducerBuilder extends HasInternals<ProducerInternals> {
+public final class ProducerBuilder extends ProducerInternals.Owner {
   /** The default {@link #deadline}: 2 min. */
   public static final Duration DEFAULT_DEADLINE = Duration.ofMinutes(2);
 

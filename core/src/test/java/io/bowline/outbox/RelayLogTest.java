@@ -8,11 +8,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.outbox.engine.lane.OneLaneOutbox;
+import io.bowline.outbox.engine.store.RelayInternals;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;
@@ -84,7 +84,7 @@ final class RelayLogTest {
   private OutboxRelay start(OutboxStore store) {
     OutboxRelayBuilder builder =
         OutboxRelay.of(store, new ProducerBuilder(broker.connected(), "shop"));
-    Internals.of(builder).setLabel(LABEL);
+    RelayInternals.of(builder).setLabel(LABEL);
     OutboxRelay relay = builder.start();
     relays.add(relay);
     return relay;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
-import io.bowline.engine.Internals;
 import io.bowline.message.Message;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.Verdict;
@@ -55,7 +55,7 @@ final class FailedSendLogTest {
   void neitherAConfirmNorTheFailureOfACopyIsLogged() throws InterruptedException {
     sendAndAnswer(builder.open(), Sent::confirm);
     sendAndAnswer(
-        Internals.of(builder).openWithoutFailureLog(), sent -> sent.fail(Verdict.REFUSED));
+        ProducerInternals.of(builder).openWithoutFailureLog(), sent -> sent.fail(Verdict.REFUSED));
     assertEquals(List.of(), log.with(topic));
   }
 

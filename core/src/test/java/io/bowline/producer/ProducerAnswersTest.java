@@ -6,13 +6,13 @@ import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.Internals;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
 import io.bowline.message.Watermark;
 import io.bowline.message.engine.StampCodec;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.producer.engine.send.KeyPipelinePosition;
@@ -352,7 +352,8 @@ class ProducerAnswersTest {
   @Test
   void theRestOfAFailedRunIsRejectedAndNeverSent() {
     fixture.broker.refusesInOrder();
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(4);
     IntFunction<CompletableFuture<Receipt>> send =
         i -> {
@@ -375,7 +376,8 @@ class ProducerAnswersTest {
 
   @Test
   void aMessageThatWaitsInARunIsRejectedWhenAnEarlierOneFails() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
     var _ = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
@@ -388,7 +390,8 @@ class ProducerAnswersTest {
 
   @Test
   void theRestOfARunIsNotSentIfItsFirstMessageWasNotAdmitted() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
     fixture.broker.lookup(_ -> {
@@ -401,7 +404,8 @@ class ProducerAnswersTest {
 
   @Test
   void aRelayLearnsTheLastFailureOfALaneUntilTheNextConfirm() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     var _ = relay.send(new NumberedMessage(Message.to("one").id("1").text("-"), 0, false, null));
     next("-").fail(Verdict.UNKNOWN);
     fixture.machine.pass(BACK_OFF);

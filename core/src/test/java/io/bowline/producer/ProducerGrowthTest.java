@@ -10,12 +10,12 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.Internals;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
 import io.bowline.message.Watermark;
 import io.bowline.message.engine.StampCodec;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.retry.Retry;
@@ -436,7 +436,8 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatTakesOverKeysMovesBeforeItSendsThem() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     relay(relay, "a").join();
     grow(2, 4, DONE);
     relay.lookUpLanesAgain();
@@ -446,7 +447,8 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatTakesOverKeysAndCannotMoveSendsNothingToTheOldLanes() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     relay(relay, "a").join();
     grow(2, 4, MOVING);
     refuseFences();
@@ -457,7 +459,8 @@ class ProducerGrowthTest {
 
   @Test
   void aRelayThatHasMovedWritesFencesAgainForTheKeysThatItTakesOver() {
-    RelayProducer relay = Internals.of(fixture.builder).openForRelay(Retry.forever(), false);
+    RelayProducer relay =
+        ProducerInternals.of(fixture.builder).openForRelay(Retry.forever(), false);
     grow(2, 4, MOVING);
     relay(relay, "a").join();
     relay.lookUpLanesAgain();

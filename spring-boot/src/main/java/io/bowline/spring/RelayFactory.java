@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.engine.Internals;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.store.RelayInternals;
 import io.bowline.report.SentLog;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.OutboxBacklogMonitor;
@@ -42,7 +42,7 @@ record RelayFactory(
                       outbox,
                       producerProperties.applyToSenderOrRelay(broker.producer(source), sentLogs)));
           meters.ifUnique(builder::metrics);
-          Internals.of(builder).setLabel(label);
+          RelayInternals.of(builder).setLabel(label);
           return builder;
         },
         requireTables,

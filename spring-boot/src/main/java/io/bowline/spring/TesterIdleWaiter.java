@@ -4,7 +4,6 @@ package io.bowline.spring;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.TagFilteringConsumer;
-import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
@@ -13,6 +12,7 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.RetryStoreAwareConsumer;
@@ -142,7 +142,7 @@ final class TesterIdleWaiter {
     }
     for (String name : beans.getBeanNamesForType(Bowline.class)) {
       ReliableProducer closed =
-          Internals.of(beans.getBean(name, Bowline.class).producer("tester"))
+          ProducerInternals.of(beans.getBean(name, Bowline.class).producer("tester"))
               .openWithoutFailureLog();
       closed.close();
       long before = recording.endedSendCount();

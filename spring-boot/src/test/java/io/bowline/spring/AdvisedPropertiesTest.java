@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.Bowline;
-import io.bowline.engine.Internals;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Watermark;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.spring.engine.lifecycle.ServiceTopicCreator;
 import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.engine.Connected;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
@@ -202,6 +202,6 @@ final class AdvisedPropertiesTest {
   }
 
   private static boolean acceptsChange(ApplicationContext context) {
-    return Internals.of(context.getBean(Bowline.class)).state().acceptsChange();
+    return Connected.of(context.getBean(Bowline.class)).state().acceptsChange();
   }
 }

@@ -11,7 +11,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -207,7 +207,7 @@ final class RabbitMovedTagsIT {
 
   private ConsumerBuilder group() {
     ConsumerBuilder builder = bowline.consumer(topic, "g");
-    Internals.of(builder).orderAsReceived();
+    ConsumerInternals.of(builder).orderAsReceived();
     return builder;
   }
 

@@ -14,7 +14,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -366,7 +366,7 @@ final class RabbitNamedQueuesIT {
   private ReliableConsumer rejecting(Bowline bowline, Consumer<Received> seen) {
     bowline.admin().useQueue(queue, "g", queue);
     ConsumerBuilder builder = bowline.consumer(queue, "g");
-    Internals.of(builder).rejectOn(_ -> true);
+    ConsumerInternals.of(builder).rejectOn(_ -> true);
     return builder.start(message -> {
       seen.accept(message);
       throw new Unprocessable("never");
@@ -440,8 +440,8 @@ final class RabbitNamedQueuesIT {
     try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().useQueue(queue, "g", queue);
       ConsumerBuilder builder = bowline.consumer(queue, "g");
-      Internals.of(builder).orderAsReceived();
-      Internals.of(builder).rejectOn(_ -> true);
+      ConsumerInternals.of(builder).orderAsReceived();
+      ConsumerInternals.of(builder).rejectOn(_ -> true);
       builder.start(message -> {
         called.add(message.text());
         if (message.text().equals("bad")) {

@@ -132,6 +132,8 @@ final class ArchitectureTest {
               List.of(
                   "io.bowline.repair.engine",
                   ROOT,
+                  "io.bowline.consumer.engine",
+                  "io.bowline.consumer.engine.disposition",
                   "io.bowline.consumer.engine.invocation",
                   "io.bowline.replay.engine",
                   "io.bowline.outbox..",

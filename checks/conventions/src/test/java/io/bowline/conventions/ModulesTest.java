@@ -101,6 +101,10 @@ final class ModulesTest {
             Class.forName("io.bowline.testkit.memory.InMemoryBroker")
                 .getMethod("named", String.class).invoke(null, "first");
           }
+          // The compiler must be able to name their common supertype.
+          for (var type : java.util.List.of(Bowline.class, io.bowline.consumer.ConsumerBuilder.class)) {
+            type.getName();
+          }
           var database = new org.h2.jdbcx.JdbcDataSource();
           database.setURL("jdbc:h2:mem:shop;DB_CLOSE_DELAY=-1");
           JdbcSchema.of(database).create();

@@ -3,7 +3,6 @@ package io.bowline.cli.move;
 
 import io.bowline.Bowline;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.engine.Internals;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.GroupStarting;
@@ -28,7 +27,7 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
   static final String MOVE_PRODUCER_SOURCE = "bowline.move";
 
   static BrokerMoveEndpoint of(Bowline bowline) {
-    Connected connected = Internals.of(bowline);
+    Connected connected = Connected.of(bowline);
     BrokerIdentity identity =
         BrokerIdentity.fetchFrom(connected)
             .orElseThrow(() ->

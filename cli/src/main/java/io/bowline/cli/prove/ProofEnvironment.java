@@ -11,12 +11,12 @@ import io.bowline.cli.prove.service.ProofStores;
 import io.bowline.cli.prove.service.ProofWorkload;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Unreachable;
-import io.bowline.engine.Internals;
 import io.bowline.transport.TopicDeleting;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Connected;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -129,7 +129,7 @@ final class ProofEnvironment implements AutoCloseable {
   }
 
   private static Transport transportOf(Bowline bowline) {
-    return Internals.of(bowline).transport();
+    return Connected.of(bowline).transport();
   }
 
   private void createTopics(Bowline bowline) {

@@ -12,7 +12,6 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Internals;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -32,6 +31,7 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.engine.Connected;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -441,7 +441,7 @@ final class MoveCommandTest {
     awaitHandled("1");
 
     IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
-    Internals.of(old).config().events().restored("consuming");
+    Connected.of(old).config().events().restored("consuming");
 
     Patience.until(
         "the consumer waits",
@@ -821,7 +821,7 @@ final class MoveCommandTest {
     awaitSent();
 
     IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
-    Internals.of(running).config().events().restored("consuming");
+    Connected.of(running).config().events().restored("consuming");
 
     Patience.until(
         "both wait",

@@ -58,7 +58,6 @@ import io.bowline.consumer.engine.settings.ConsumerSettings.InvocationSettings;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.dedupe.DedupeStore;
-import io.bowline.engine.Internals;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
@@ -71,6 +70,7 @@ import io.bowline.move.engine.GroupPause;
 import io.bowline.move.engine.NewGroupHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Growable;
 import io.bowline.transport.engine.Connected;
@@ -725,7 +725,7 @@ public final class ConsumerAssembler {
     DeadLetterSender sender =
         new DeadLetterSender(
             topic,
-            Internals.of(new ProducerBuilder(broker, source)).openWithoutFailureLog(),
+            ProducerInternals.of(new ProducerBuilder(broker, source)).openWithoutFailureLog(),
             senderSettings);
     cleanupActions.push(sender::close);
     return sender;

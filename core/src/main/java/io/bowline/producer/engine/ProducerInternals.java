@@ -8,6 +8,19 @@ import java.util.Set;
 
 /** What relays, dead letters and replays need of a producer's builder. */
 public interface ProducerInternals {
+  /**
+   * The superclass of the builder. Its method is protected, so that an IDE does not suggest it to
+   * users.
+   */
+  abstract class Owner {
+    protected abstract ProducerInternals internals();
+  }
+
+  /** These operations on a builder. */
+  static ProducerInternals of(Owner owner) {
+    return owner.internals();
+  }
+
   /** The stable name of the producer. */
   String source();
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.repair.engine;
 
-import io.bowline.engine.Internals;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.message.engine.ResentCopies;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.report.SentMark.SentChain;
@@ -35,13 +35,13 @@ public final class GroupResender implements AutoCloseable {
   public GroupResender(
       Function<String, ProducerBuilder> producerOfSource, String topic, String group) {
     ProducerBuilder builder = producerOfSource.apply(TopicSpec.replayGroup(group));
-    Internals.of(builder)
+    ProducerInternals.of(builder)
         .broker()
         .transport()
         .capability(LetterQueues.class)
         .ifPresent(queues -> queues.routeReplays(topic, group));
     this.group = group;
-    this.producer = Internals.of(builder.window(10_000, 1L << 30)).openWithoutFailureLog();
+    this.producer = ProducerInternals.of(builder.window(10_000, 1L << 30)).openWithoutFailureLog();
   }
 
   /** Sends a copy. The caller bounds how many are in flight. */

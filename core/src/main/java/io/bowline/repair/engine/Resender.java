@@ -2,13 +2,13 @@
 package io.bowline.repair.engine;
 
 import io.bowline.engine.ChangeLog;
-import io.bowline.engine.Internals;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
 import io.bowline.message.Message;
 import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.ResentCopies;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.repair.engine.GroupResender.ConfirmedCopy;
 import io.bowline.repair.engine.KeptMessages.Stored;
 import io.bowline.report.SentMark.SentChain;
@@ -135,7 +135,7 @@ public final class Resender {
 
   /** The connection behind some producers. */
   public static Connected brokerOf(Function<String, ProducerBuilder> producerOfSource) {
-    return Internals.of(producerOfSource.apply("bowline.repair")).broker();
+    return ProducerInternals.of(producerOfSource.apply("bowline.repair")).broker();
   }
 
   private void sendUnkeptLetters() {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
-import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
@@ -58,7 +58,7 @@ final class ReplaySender implements AutoCloseable {
 
   private ReliableProducer openProducer(String group) {
     ProducerBuilder builder = new ProducerBuilder(broker, TopicSpec.replayGroup(group));
-    return Internals.of(builder.window(10_000, 1L << 30)).openWithoutFailureLog();
+    return ProducerInternals.of(builder.window(10_000, 1L << 30)).openWithoutFailureLog();
   }
 
   private ReliableProducer getOrOpenProducer(String group) {

@@ -32,6 +32,19 @@ public record Connected(
     BackgroundAudit audit) {
 
   /**
+   * The superclass of {@code Bowline}. Its method is protected, so that an IDE does not suggest it
+   * to users.
+   */
+  public abstract static class Owner {
+    protected abstract Connected internals();
+  }
+
+  /** The connection of a {@code Bowline}. */
+  public static Connected of(Owner owner) {
+    return owner.internals();
+  }
+
+  /**
    * A connection without telemetry. The state is the one that the config reports events to, or a
    * new one.
    */

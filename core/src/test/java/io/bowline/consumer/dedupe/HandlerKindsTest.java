@@ -14,9 +14,9 @@ import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.Internals;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.inbox.engine.HandlerCallContext;
@@ -126,7 +126,7 @@ final class HandlerKindsTest {
       case INBOX_OF_BATCHES -> builder.startBatches(2, database.inbox(work));
       case INBOX_OF_BATCHES_ACROSS_KEYS -> builder.startBatchesAcrossKeys(2, database.inbox(work));
       case INBOX_OF_SHARED_TRANSACTIONS ->
-          Internals.of(builder)
+          ConsumerInternals.of(builder)
               .startSharingTransactions(2, database.inbox(work), IllegalStateException::new);
       case INBOX_WITHOUT_RETRY_STORE -> builder.start(database.inboxWithoutRetryStore(work));
       case ROUTED_INBOX -> builder.start(FakeDatabase.routed(inbox, _ -> "north", 1));
@@ -177,7 +177,7 @@ final class HandlerKindsTest {
 
   /** In a service that declares its groups, the check does not wait for them to start. */
   private static ConsumerBuilder withinService(ConsumerBuilder builder) {
-    Internals.of(builder)
+    ConsumerInternals.of(builder)
         .describeService(new ServiceDescription((_, _) -> false, null, true, false, null));
     return builder;
   }

@@ -9,8 +9,8 @@ import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
-import io.bowline.engine.Internals;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;
@@ -66,7 +66,7 @@ final class ConsumerLimitChangeTest {
       case ASYNCHRONOUS -> builder.startAsync(_ -> openCall());
       case BATCHES -> builder.startBatchesAcrossKeys(2, _ -> openCall().get());
       case SHARED_TRANSACTIONS ->
-          Internals.of(builder)
+          ConsumerInternals.of(builder)
               .startSharingTransactions(2, _ -> openCall().get(), IllegalStateException::new);
       case BULKHEADS -> builder.start(FakeDatabase.routed(_ -> openCall().get(), _ -> "one", 3));
     };
@@ -134,7 +134,7 @@ final class ConsumerLimitChangeTest {
 
   @Test
   void aRefusedValueLeavesTheOldLimits() throws InterruptedException {
-    Internals.of(fixture.builder.concurrency(4).rateLimit(7))
+    ConsumerInternals.of(fixture.builder.concurrency(4).rateLimit(7))
         .shareConcurrency(new SharedConcurrency(4, () -> 0));
     fixture.start();
     ReliableConsumer consumer = fixture.consumer();

@@ -9,8 +9,8 @@ import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.ServiceDescription;
-import io.bowline.engine.Internals;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
@@ -74,7 +74,7 @@ final class ConsumerEarlierReleaseTest {
   private void startService(String group, Handler handler) {
     ConsumerBuilder builder = new ConsumerBuilder(connection, TOPIC, group);
     boolean usesStores = HandlerStores.of(handler).isInbox();
-    Internals.of(builder)
+    ConsumerInternals.of(builder)
         .describeService(
             new ServiceDescription(
                 (name, _) -> name.equals(group), new UnusedRetryStore(), usesStores, false, null));

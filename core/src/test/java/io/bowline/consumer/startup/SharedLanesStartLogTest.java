@@ -12,8 +12,8 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.ServiceDescription;
-import io.bowline.engine.Internals;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
@@ -61,7 +61,7 @@ final class SharedLanesStartLogTest {
   void aConsumerThatCanHaveNoStoreGetsNoWarning() {
     assertFalse(logOfStart(sharing(), new FakeDatabase().versionGuard(_ -> {})).contains(WARNING));
     ConsumerBuilder ported = sharing();
-    Internals.of(ported).orderAsReceived();
+    ConsumerInternals.of(ported).orderAsReceived();
     assertNoWarning(ported);
     assertNoWarning(sharingInService(null, false));
     assertNoWarning(sharingInService(new InMemoryRetryStore(), true));
@@ -71,7 +71,7 @@ final class SharedLanesStartLogTest {
   private static ConsumerBuilder sharingInService(
       @Nullable RetryStore store, boolean hasVersionGuard) {
     ConsumerBuilder builder = sharing();
-    Internals.of(builder)
+    ConsumerInternals.of(builder)
         .describeService(
             new ServiceDescription((_, _) -> true, store, true, hasVersionGuard, null));
     return builder;

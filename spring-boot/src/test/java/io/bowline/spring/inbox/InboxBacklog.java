@@ -4,7 +4,7 @@ package io.bowline.spring.inbox;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Message;
@@ -73,7 +73,7 @@ public final class InboxBacklog implements AutoCloseable {
     bowline.admin().ensure(TopicSpec.of(TOPIC).lanes(2).groups(GROUP).deadLetters("dead"));
     producer = bowline.producer("shop").open();
     ConsumerBuilder builder = bowline.consumer(TOPIC, GROUP).concurrency(1).deadLetters("dead");
-    Internals.of(builder).setBackoff(Duration.ofMillis(1), Duration.ofMillis(1));
+    ConsumerInternals.of(builder).setBackoff(Duration.ofMillis(1), Duration.ofMillis(1));
     consumer = builder.start(inbox.handler(this::handle));
   }
 

@@ -6,7 +6,6 @@ import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
-import io.bowline.engine.Internals;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
@@ -15,6 +14,7 @@ import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
@@ -136,7 +136,7 @@ public final class OutOfTurnResender {
     }
     if (producer == null) {
       producer =
-          Internals.of(new ProducerBuilder(broker, TopicSpec.replayGroup(group)))
+          ProducerInternals.of(new ProducerBuilder(broker, TopicSpec.replayGroup(group)))
               .openWithoutFailureLog();
     }
     return producer;

@@ -11,6 +11,19 @@ import java.util.function.Predicate;
 /** The settings of a consumer's builder that only the starter makes. */
 public interface ConsumerInternals {
   /**
+   * The superclass of the builder. Its method is protected, so that an IDE does not suggest it to
+   * users.
+   */
+  abstract class Owner {
+    protected abstract ConsumerInternals internals();
+  }
+
+  /** These operations on a builder. */
+  static ConsumerInternals of(Owner owner) {
+    return owner.internals();
+  }
+
+  /**
    * Describes the consumer's service, for the warnings at its start and the stores of its tests.
    */
   void describeService(ServiceDescription description);

@@ -4,11 +4,11 @@ package io.bowline.outbox.engine.lane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.engine.Internals;
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.sending.OutboxRowSender;
 import io.bowline.outbox.engine.sending.StartedRowSend;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.Retry;
 import io.bowline.transport.ScriptedTransport;
@@ -26,7 +26,7 @@ final class OutboxRowSenderTest {
   void allRowsOfABatchFailIfTheProducerThrows() {
     relay.outbox.append("a1", "a2");
     relay.renew();
-    var builder = Internals.of(new ProducerBuilder(relay.broker.connected(), "trades"));
+    var builder = ProducerInternals.of(new ProducerBuilder(relay.broker.connected(), "trades"));
     OutboxRowSender sender =
         new OutboxRowSender(
             relay.outbox,
@@ -43,7 +43,8 @@ final class OutboxRowSenderTest {
 
   @Test
   void rowsOfAKeyAreNotSentTogetherIfOneCouldOvertakeARefusedOne() {
-    var builder = Internals.of(new ProducerBuilder(new ScriptedTransport().connected(), "trades"));
+    var builder =
+        ProducerInternals.of(new ProducerBuilder(new ScriptedTransport().connected(), "trades"));
     RelayProducer producer = builder.openForRelay(Retry.forever(), false);
     try {
       var numbers = new SentLaneNumberRecorder("shop", relay.outbox, () -> 0);

@@ -3,7 +3,6 @@ package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.Internals;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.message.Message;
 import io.bowline.move.engine.RelayBrokerChangeHold;
@@ -27,6 +26,7 @@ import io.bowline.outbox.engine.sending.RelayDestination;
 import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.TestDestinations;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.retry.Retry;
@@ -81,7 +81,7 @@ public final class SteppedRelay implements AutoCloseable {
   SteppedRelay(boolean numbered) {
     outbox.numbered = numbered;
     Connected connected = broker.connected(Await.limit());
-    var builder = Internals.of(new ProducerBuilder(connected, "trades"));
+    var builder = ProducerInternals.of(new ProducerBuilder(connected, "trades"));
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
     hold =

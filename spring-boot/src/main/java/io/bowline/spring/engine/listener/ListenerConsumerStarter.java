@@ -7,9 +7,9 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.CallLimits;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
-import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.store.UnreadableTable;
@@ -370,13 +370,13 @@ public record ListenerConsumerStarter(
             ConsumerBuilder builder = broker.consumer(topic, declared.group());
             settings.applyTo(builder, isNew);
             if (startContext.hasTester) {
-              Internals.of(builder).countEveryFailure();
+              ConsumerInternals.of(builder).countEveryFailure();
             }
             concurrency.ifPresent(builder::concurrency);
-            shared.ifPresent(Internals.of(builder)::shareConcurrency);
+            shared.ifPresent(ConsumerInternals.of(builder)::shareConcurrency);
             if (declared.topics().isPattern()) {
               BrokerAdmin admin = broker.admin();
-              Internals.of(builder)
+              ConsumerInternals.of(builder)
                   .leaveOutCopies(message -> declared.topics().isLetterOfOwnTopic(message, admin));
             }
             applyStoresAndCustomizers(builder, listener);
@@ -435,7 +435,7 @@ public record ListenerConsumerStarter(
     BowlineListener annotation = listener.resolvedAnnotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
-    Internals.of(builder)
+    ConsumerInternals.of(builder)
         .describeService(
             new ServiceDescription(
                 startContext::hasGroup,

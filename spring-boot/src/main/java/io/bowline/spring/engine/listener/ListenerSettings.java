@@ -3,7 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.retry.Retry;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.access.SpringProject;
@@ -316,7 +316,7 @@ public final class ListenerSettings {
           .ifPresent(from ->
               applyStartPosition(builder, topicAppearedAfterStart ? "oldest" : from.strip()));
       if (perListenerProperties == null || perListenerProperties.from() == null) {
-        Internals.of(builder).markStartPositionAsDefault();
+        ConsumerInternals.of(builder).markStartPositionAsDefault();
       }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
@@ -350,7 +350,7 @@ public final class ListenerSettings {
           "a retry store lets keys pass each other, and bowline.ported keeps the order of lanes:"
               + " set order-per-lane=false");
     } else {
-      Internals.of(builder).orderAsReceived();
+      ConsumerInternals.of(builder).orderAsReceived();
     }
   }
 
@@ -381,7 +381,7 @@ public final class ListenerSettings {
   private void applyFailureHandling(ConsumerBuilder builder) {
     deadLetters().ifPresent(builder::deadLetters);
     resolveSetting(one -> one.retry().attempts()).map(Retry::attempts).ifPresent(builder::retry);
-    Internals.of(builder).setBackoff(firstBackoff(), longestBackoff());
+    ConsumerInternals.of(builder).setBackoff(firstBackoff(), longestBackoff());
     resolveExceptionClasses(one -> one.fatal()).forEach(type -> builder.fatal(type));
     resolveExceptionClasses(one -> one.retryable()).forEach(type -> builder.retryable(type));
     if (parksKeys()) {

@@ -5,7 +5,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 
 /**
  * The inbox of a listener in the service's only database, as the handlers that call the listener.
@@ -24,7 +24,7 @@ public record SingleDatabaseInbox(
   @Override
   public ReliableConsumer startConsumer(ConsumerBuilder builder) {
     if (listener.settings().sharesTransactions()) {
-      return Internals.of(builder)
+      return ConsumerInternals.of(builder)
           .startSharingTransactions(
               messagesPerTransaction, batchHandler, listener::transactionSharingError);
     }

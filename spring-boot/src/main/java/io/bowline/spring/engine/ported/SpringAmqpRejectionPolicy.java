@@ -3,8 +3,8 @@ package io.bowline.spring.engine.ported;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.Internals;
 import io.bowline.message.Undecodable;
 import java.util.List;
 import java.util.stream.Stream;
@@ -33,7 +33,7 @@ public final class SpringAmqpRejectionPolicy {
     if (!attemptsLimited) { // Spring's retries come before its container sees the exception
       REJECTING_EXCEPTIONS.forEach(type -> builder.fatal(type));
     }
-    Internals.of(builder)
+    ConsumerInternals.of(builder)
         .rejectOn(failure ->
             failure instanceof Unprocessable
                 || failure instanceof Undecodable

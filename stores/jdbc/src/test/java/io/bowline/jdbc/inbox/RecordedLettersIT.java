@@ -13,7 +13,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.jdbc.JdbcInbox;
@@ -311,7 +311,7 @@ final class RecordedLettersIT {
         };
     AtomicInteger calls = new AtomicInteger();
     ConsumerBuilder builder = member();
-    Internals.of(builder).setBackoff(SOON, SOON);
+    ConsumerInternals.of(builder).setBackoff(SOON, SOON);
     builder.start(
         open(JdbcInbox.in(unreliable, group))
             .handler((_, _) -> {

@@ -12,7 +12,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.Bowline;
-import io.bowline.engine.Internals;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.OutboxWork;
@@ -24,6 +23,7 @@ import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.engine.ProducerInternals;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
@@ -161,7 +161,7 @@ final class OutboxRelayTest {
     relays.add(OutboxRelay.of(alarmed, producer).threads(1).lease(Duration.ofSeconds(1)).start());
     append(alarmed, message("k", "1"));
     Patience.until("the first is deleted", () -> alarmed.pending().rows() == 0);
-    BrokerState state = Internals.of(producer).broker().state();
+    BrokerState state = ProducerInternals.of(producer).broker().state();
     state.blocked("alarm", "it is low on memory");
     try {
       append(alarmed, message("k", "2"));
@@ -182,7 +182,7 @@ final class OutboxRelayTest {
     bowline.admin().ensure(new TopicSpec("wide", 1_024, List.of()));
     JdbcOutbox crowded = JdbcOutbox.in(database, "crowded");
     ProducerBuilder producer = bowline.producer("trades").maxBlock(Duration.ofHours(1));
-    BrokerState state = Internals.of(producer).broker().state();
+    BrokerState state = ProducerInternals.of(producer).broker().state();
     state.blocked("alarm", "it is low on memory");
     try {
       append(

@@ -18,7 +18,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.FickleSource;
 import io.bowline.jdbc.InboxHandler;
@@ -457,7 +457,7 @@ final class JdbcVersionGuardTest {
   void aGuardMayFollowTheFilterOfATopicPattern() throws SQLException {
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
       ConsumerBuilder builder = consumer(bowline);
-      Internals.of(builder).leaveOutCopies(_ -> false);
+      ConsumerInternals.of(builder).leaveOutCopies(_ -> false);
       builder.start(guard().open().handler(fixture::apply));
       bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
       InMemoryBroker memory = InMemoryBroker.named(broker);

@@ -7,8 +7,8 @@ import static java.time.Duration.ofSeconds;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
-import io.bowline.engine.Internals;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
@@ -206,7 +206,7 @@ final class ProtectionScenario {
       builder.rateLimit(5);
     }
     if (has(Protection.SHARED_CONCURRENCY)) {
-      Internals.of(builder).shareConcurrency(shared);
+      ConsumerInternals.of(builder).shareConcurrency(shared);
     }
     if (has(Protection.SMALL_MEMORY)) {
       builder.maxInMemory(8, 1 << 20);

@@ -10,7 +10,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.Internals;
+import io.bowline.consumer.engine.framework.ConsumerInternals;
 import io.bowline.message.Lanes;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
@@ -235,7 +235,7 @@ final class TrafficScenario {
       builder.deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
     }
     if (setup == Setup.LONG_BACKOFF) {
-      Internals.of(builder).setBackoff(ofSeconds(1), ofMinutes(10));
+      ConsumerInternals.of(builder).setBackoff(ofSeconds(1), ofMinutes(10));
     }
     if (setup == Setup.RETRY_STORE || setup == Setup.BREAKER_AND_RETRY_STORE) {
       builder.retryStore(store, ofMillis(100));
@@ -254,7 +254,8 @@ final class TrafficScenario {
       case BATCHES -> builder.startBatches(10, handler);
       case BATCHES_ACROSS_KEYS -> builder.startBatchesAcrossKeys(10, handler);
       case SHARED_TRANSACTIONS ->
-          Internals.of(builder).startSharingTransactions(10, handler, IllegalStateException::new);
+          ConsumerInternals.of(builder)
+              .startSharingTransactions(10, handler, IllegalStateException::new);
       default -> builder.start(order -> handle(List.of(order), partner));
     };
   }

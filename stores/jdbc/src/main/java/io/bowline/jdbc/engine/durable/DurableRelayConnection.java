@@ -2,11 +2,11 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.Bowline;
-import io.bowline.engine.Internals;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
+import io.bowline.outbox.engine.store.RelayInternals;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -52,7 +52,7 @@ public final class DurableRelayConnection implements AutoCloseable {
       throw new IllegalStateException("Durable producer " + source + " is closed");
     }
     OutboxRelayBuilder builder = OutboxRelay.of(outbox, connected.producer(source));
-    Internals.of(builder).setMinPollPause(MIN_RELAY_PAUSE);
+    RelayInternals.of(builder).setMinPollPause(MIN_RELAY_PAUSE);
     return builder.start();
   }
 
