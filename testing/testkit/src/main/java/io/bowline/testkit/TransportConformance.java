@@ -331,11 +331,15 @@ public abstract class TransportConformance extends SelectingConformance {
 
     Supplier<List<Part>> parts =
         () -> transport.admin().provide(spec, Provisioning.Mode.LOOK).parts();
-    env()
-        .await(
-            "all parts are missing",
-            () -> parts.get().stream().allMatch(part -> part.state() == Part.State.MISSING),
-            parts);
+    env().await("all parts are missing", () -> areAllMissing(parts), parts);
     env().awaitTexts(env().startAcceptingMember(similar), "spared");
+  }
+
+  private static boolean areAllMissing(Supplier<List<Part>> parts) {
+    try {
+      return parts.get().stream().allMatch(part -> part.state() == Part.State.MISSING);
+    } catch (TransportException _) {
+      return false; // a broker deletes in the background, also between the requests of one look
+    }
   }
 }
