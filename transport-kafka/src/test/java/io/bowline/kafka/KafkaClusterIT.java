@@ -143,7 +143,7 @@ final class KafkaClusterIT {
   void anOfflinePartitionCostsOthersNothing() {
     String single = PlainKafka.name();
     Map<Integer, List<Integer>> nodes = Map.of(0, List.of(3), 1, List.of(1));
-    PlainKafka.get(kafka.admin.createTopics(List.of(new NewTopic(single, nodes))).all());
+    kafka.create(new NewTopic(single, nodes));
     transport.admin().ensure(TopicSpec.of(single).lanes(2));
     assertEquals(2, transport.lanes(single));
     String large = "x".repeat(100_000);

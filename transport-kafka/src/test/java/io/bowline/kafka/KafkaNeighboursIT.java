@@ -95,7 +95,7 @@ final class KafkaNeighboursIT {
 
   private void failAlone(Map<String, String> settings, Outgoing bad) {
     NewTopic limited = new NewTopic(topic, 2, (short) 1).configs(settings);
-    PlainKafka.get(kafka.admin.createTopics(List.of(limited)).all());
+    kafka.create(limited);
     try (Transport transport = Transports.open(config)) {
       prepare(transport, topic);
       prepare(transport, other);

@@ -2,7 +2,6 @@
 package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.bowline.kafka.engine.audit.KafkaTopicChecks;
 import io.bowline.testkit.BrokerFault;
@@ -22,12 +21,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.DescribeProducersOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -36,7 +33,6 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
-import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -111,33 +107,13 @@ final class KafkaOutageIT extends OutageConformance {
     NewTopic topic =
         new NewTopic(PlainKafka.name(), replicas)
             .configs(Map.of(KafkaTopicChecks.MIN_IN_SYNC_SETTING, "2"));
-    PlainKafka.get(kafka.admin.createTopics(List.of(topic)).all());
-    awaitKnownTo(1, topic.name());
-    awaitKnownTo(2, topic.name());
+    kafka.create(topic);
     return topic.name();
-  }
-
-  /** Each node learns of a topic by itself, and a look-up may ask any of them. */
-  private void awaitKnownTo(int node, String topic) {
-    // The client repeats this request while the node does not know the topic.
-    var options = new DescribeProducersOptions().brokerId(node);
-    try {
-      kafka
-          .admin
-          .describeProducers(List.of(new TopicPartition(topic, 0)), options)
-          .all()
-          .toCompletionStage()
-          .toCompletableFuture()
-          .join();
-    } catch (CompletionException answer) {
-      assertInstanceOf(NotLeaderOrFollowerException.class, answer.getCause());
-    }
   }
 
   /** Sends a run of this length to each lane, as an outbox relay does. */
   private static List<CompletableFuture<Receipt>> sendRuns(
       Transport transport, String topic, int length) {
-
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int lane = 0; lane < transport.lanes(topic); lane++) {
       transport.prepareRuns(topic, lane);

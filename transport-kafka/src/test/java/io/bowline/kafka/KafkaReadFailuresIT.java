@@ -184,7 +184,7 @@ final class KafkaReadFailuresIT {
         PlainKafka plain = new PlainKafka(cluster.address());
         Transport transport = Transports.open(Patience.config(cluster.address()))) {
       NewTopic unreplicated = new NewTopic(topic, Map.of(0, List.of(1), 1, List.of(2)));
-      PlainKafka.get(plain.admin.createTopics(List.of(unreplicated)).all());
+      plain.create(unreplicated);
       plain.store(topic, 1, "a");
       try (Member member = new Member(transport, topic, topic)) {
         member.receive("a");

@@ -281,7 +281,7 @@ final class KafkaTransportIT {
   private void createCompacted() {
     NewTopic compacted =
         new NewTopic(topic, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
-    PlainKafka.get(kafka.admin.createTopics(List.of(compacted)).all());
+    kafka.create(compacted);
   }
 
   /** All records of lane 0 until so many different ones were read. */

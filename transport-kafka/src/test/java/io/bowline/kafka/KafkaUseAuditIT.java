@@ -54,7 +54,7 @@ final class KafkaUseAuditIT {
 
   private String made(Map<String, String> settings) {
     NewTopic one = new NewTopic(PlainKafka.name(), 1, (short) 1).configs(settings);
-    PlainKafka.get(kafka.admin.createTopics(List.of(one)).all());
+    kafka.create(one);
     bowline.admin().ensure(TopicSpec.of(one.name()).lanes(1));
     return one.name();
   }

@@ -2,6 +2,7 @@
 package io.bowline.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import io.bowline.testkit.Patience;
@@ -18,19 +19,24 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DescribeProducersOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +137,26 @@ public final class PlainKafka implements PlainClient {
         new TopicOrBrokerConfig(get(admin.describeConfigs(List.of(resource)).all()).get(resource))
             .text(name)
             .equals(Optional.of(value)));
+  }
+
+  /**
+   * Creates a topic, and returns when all nodes know it. Each learns of it by itself after the
+   * controller has answered, and a look-up may ask any of them.
+   */
+  public void create(NewTopic topic) {
+    get(admin.createTopics(List.of(topic)).all());
+    get(admin.describeCluster().nodes()).forEach(node -> awaitKnownTo(node, topic.name()));
+  }
+
+  private void awaitKnownTo(Node node, String topic) {
+    // The client repeats this request while the node does not know the topic.
+    var options = new DescribeProducersOptions().brokerId(node.id());
+    var answer = admin.describeProducers(List.of(new TopicPartition(topic, 0)), options).all();
+    try {
+      answer.toCompletionStage().toCompletableFuture().join();
+    } catch (CompletionException refusal) {
+      assertInstanceOf(NotLeaderOrFollowerException.class, refusal.getCause());
+    }
   }
 
   public void delete(String topic) {

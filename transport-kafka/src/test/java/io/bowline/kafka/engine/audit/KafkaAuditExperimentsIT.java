@@ -352,7 +352,7 @@ final class KafkaAuditExperimentsIT {
     NewTopic topic =
         new NewTopic(PlainKafka.name(), Map.of(0, replicas))
             .configs(Map.of(nameAndValue[0], nameAndValue[1]));
-    get(kafka.admin.createTopics(List.of(topic)).all());
+    kafka.create(topic);
     bowline.admin().ensure(TopicSpec.of(topic.name()).lanes(1));
     return topic.name();
   }

@@ -86,7 +86,7 @@ final class KafkaAuditIT {
   }
 
   private String made(NewTopic topic) {
-    PlainKafka.get(kafka.admin.createTopics(List.of(topic)).all());
+    kafka.create(topic);
     PlainKafka.await(() -> isLed(topic.name()));
     return topic.name();
   }
@@ -293,8 +293,7 @@ final class KafkaAuditIT {
       String topic = "audited-" + PlainKafka.name();
       secured.user("reader", SecuredKafka.SECRET);
       secured.grant("reader", "audited-", AclOperation.DESCRIBE);
-      PlainKafka.get(
-          secured.plain.admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all());
+      secured.plain.create(new NewTopic(topic, 1, (short) 1));
       try (Transport transport =
           Transports.open(
               secured.at(
@@ -323,12 +322,7 @@ final class KafkaAuditIT {
       secured.grantGroup("reader", "billing", AclOperation.DESCRIBE);
       secured.grant("reader", "open", AclOperation.ALL);
       List<String> names = List.of("forbidden", "described", "open");
-      PlainKafka.get(
-          secured
-              .plain
-              .admin
-              .createTopics(names.stream().map(name -> new NewTopic(name, 1, (short) 1)).toList())
-              .all());
+      names.forEach(name -> secured.plain.create(new NewTopic(name, 1, (short) 1)));
       secured.plain.commit("billing", "open", 0);
       List<Audited> uses =
           names.stream().map(name -> Audited.topic(name).groups("billing", "secret")).toList();
