@@ -273,19 +273,6 @@ public final class GapDetector {
     keyGapDetector.reportOverdue(nowMillis, (_, _) -> {});
   }
 
-  /** The gaps among the {@link #takeGapEvents}, whether found or changed. */
-  public List<Gap> takeDueGaps(long nowMillis) {
-    List<Gap> gaps = new ArrayList<>();
-    for (GapEvent one : takeGapEvents(nowMillis)) {
-      switch (one) {
-        case GapEvent.GapFound found -> gaps.add(found.gap());
-        case GapEvent.GapChanged changed -> gaps.add(changed.gap());
-        default -> {}
-      }
-    }
-    return gaps;
-  }
-
   /** Returns what is to be reported now. Each item is returned only once. */
   public List<GapEvent> takeGapEvents(long nowMillis) {
     openGaps.reportOverdue(nowMillis - graceMillis, store != null && store.isBesideInbox());

@@ -19,6 +19,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
+import io.bowline.gap.engine.DueGaps;
 import io.bowline.gap.engine.GapDetector;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.LaneNumber;
@@ -139,7 +140,7 @@ final class TurnsModel {
     }
 
     void report() {
-      for (Gap gap : detector.takeDueGaps(now)) {
+      for (Gap gap : DueGaps.take(detector, now)) {
         if (gap.state() == State.GAP && turns.verifyOwnership(0, completed, now)) {
           trace.append(" reported ").append(gap.from()).append("-").append(gap.to());
           LongStream.rangeClosed(gap.from(), gap.to()).forEach(reported::add);

@@ -35,7 +35,7 @@ class BaselineTest {
 
   private List<String> afterGrace() {
     now += GRACE.toMillis();
-    return detector.takeDueGaps(now).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
+    return DueGaps.take(detector, now).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
   }
 
   @Test

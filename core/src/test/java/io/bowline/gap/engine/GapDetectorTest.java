@@ -54,7 +54,7 @@ class GapDetectorTest {
   }
 
   private List<String> reported() {
-    return detector.takeDueGaps(now).stream()
+    return DueGaps.take(detector, now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to() + gap.keys())
         .toList();
   }
@@ -69,12 +69,12 @@ class GapDetectorTest {
     arrive(1, 2, 5);
     long seen = now;
     now += GRACE.toMillis() - 1;
-    assertEquals(List.of(), detector.takeDueGaps(now));
+    assertEquals(List.of(), DueGaps.take(detector, now));
     now++;
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
     Gap gap = new Gap(chain, 3, 4, List.of(), Instant.ofEpochMilli(seen), State.GAP);
-    assertEquals(List.of(gap), detector.takeDueGaps(now));
-    assertEquals(List.of(), detector.takeDueGaps(now));
+    assertEquals(List.of(gap), DueGaps.take(detector, now));
+    assertEquals(List.of(), DueGaps.take(detector, now));
     assertEquals(List.of(gap), detector.openGaps());
   }
 

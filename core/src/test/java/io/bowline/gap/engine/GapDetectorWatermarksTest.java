@@ -56,7 +56,7 @@ class GapDetectorWatermarksTest {
   }
 
   private List<String> reported() {
-    return detector.takeDueGaps(now).stream()
+    return DueGaps.take(detector, now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to())
         .toList();
   }

@@ -231,7 +231,7 @@ final class GapModel {
 
   private void pass(long millis) {
     now += millis;
-    for (Gap gap : detector.takeDueGaps(now)) {
+    for (Gap gap : DueGaps.take(detector, now)) {
       lane.note("reported", gap);
       if (gap.state() == State.GAP) {
         reported(gap);

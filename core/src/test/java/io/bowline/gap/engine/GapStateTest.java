@@ -70,7 +70,7 @@ class GapStateTest {
   }
 
   private List<String> reported() {
-    return detector.takeDueGaps(now).stream()
+    return DueGaps.take(detector, now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to())
         .toList();
   }

@@ -34,7 +34,7 @@ class KeyNumberGapDetectorTest {
 
   private List<String> afterGrace() {
     now += GRACE.toMillis();
-    return detector.takeDueGaps(now).stream().map(gap -> gap.keys().toString()).sorted().toList();
+    return DueGaps.take(detector, now).stream().map(gap -> gap.keys().toString()).sorted().toList();
   }
 
   @Test
@@ -43,13 +43,13 @@ class KeyNumberGapDetectorTest {
     arrives("a", 4);
     long seen = now;
     now += GRACE.toMillis() - 1;
-    assertEquals(List.of(), detector.takeDueGaps(now));
+    assertEquals(List.of(), DueGaps.take(detector, now));
     now++;
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
     Instant since = Instant.ofEpochMilli(seen);
     Gap gap = new Gap(chain, 0, 0, List.of(new KeyNumbers("a", 2, 3)), since, State.GAP);
-    assertEquals(List.of(gap), detector.takeDueGaps(now));
-    assertEquals(List.of(), detector.takeDueGaps(now));
+    assertEquals(List.of(gap), DueGaps.take(detector, now));
+    assertEquals(List.of(), DueGaps.take(detector, now));
   }
 
   @Test

@@ -81,7 +81,9 @@ class LongHistoryTest {
 
   private List<String> gapsAfterGrace() {
     now += GRACE.toMillis();
-    return detector.takeDueGaps(now).stream().map(gap -> gap.source() + " " + gap.from()).toList();
+    return DueGaps.take(detector, now).stream()
+        .map(gap -> gap.source() + " " + gap.from())
+        .toList();
   }
 
   @Test

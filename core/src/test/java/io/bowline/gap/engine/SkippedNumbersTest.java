@@ -76,7 +76,7 @@ final class SkippedNumbersTest implements ChainStateLoader {
         UnfinishedNumbers.of(watermark, saved.isEmpty() ? null : saved.getFirst(), firstOwed)
             .ranges();
     detector.onLaneReadBeyond(watermark, 0);
-    List<Gap> gaps = detector.takeDueGaps(2_000);
+    List<Gap> gaps = DueGaps.take(detector, 2_000);
     assertEquals(suspected, gaps.stream().map(gap -> new Range(gap.from(), gap.to())).toList());
     return gaps.stream().map(gap -> gap.from() + "-" + gap.to()).toList();
   }

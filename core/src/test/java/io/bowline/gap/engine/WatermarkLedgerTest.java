@@ -148,6 +148,6 @@ final class WatermarkLedgerTest {
     GapDetector detector = new GapDetector("orders", "billing", Duration.ofSeconds(1));
     detector.restoreLane(0, List.of(finished(500L << 20, 5, firm)), 0);
     detector.onLaneReadBeyond(confirmed(ranges), 0);
-    return detector.takeDueGaps(2_000).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
+    return DueGaps.take(detector, 2_000).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
   }
 }

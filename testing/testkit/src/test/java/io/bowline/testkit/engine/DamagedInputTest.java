@@ -15,6 +15,7 @@ import io.bowline.gap.ChainState.Extent;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.GapEvent;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
@@ -245,8 +246,12 @@ class DamagedInputTest {
         detector.onMessageArrived(0, message, false, now);
         detector.markCompleted(0, message, false);
       }
-      Stream.concat(detector.takeDueGaps(now + 1).stream(), detector.openGaps().stream())
-          .forEach(gap -> assertTrue(gap.from() <= gap.to(), gap::toString));
+      for (GapEvent event : detector.takeGapEvents(now + 1)) {
+        if (event instanceof GapEvent.GapFound found) {
+          assertTrue(found.gap().from() <= found.gap().to(), event::toString);
+        }
+      }
+      detector.openGaps().forEach(gap -> assertTrue(gap.from() <= gap.to(), gap::toString));
       List<ChainState> states = detector.takeChangedStates().getOrDefault(0, List.of());
       states.forEach(
           state -> assertEquals(state, ChainStateCodec.read(ChainStateCodec.write(state))));
