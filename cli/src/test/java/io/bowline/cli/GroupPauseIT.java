@@ -9,13 +9,16 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.bowline.cli.TwoTeams.Broker;
 import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoInbox;
 import io.bowline.mongodb.MongoSchema;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacementCodec;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.Patience;
@@ -31,6 +34,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.bson.Document;
 import org.bson.types.Binary;
@@ -150,6 +154,44 @@ final class GroupPauseIT {
       assertEquals(billing.sent, billing.handled);
       assertEquals(Set.of(), teams.reported);
       members.forEach(ReliableConsumer::close);
+    }
+  }
+
+  /** A member that left would return the finished messages behind an unfinished one. */
+  @Tag("long")
+  @Test
+  void onRocketMqAPauseRepeatsNothingForAGroupWithoutAnInbox() throws Exception {
+    try (TwoTeams teams = new TwoTeams(Broker.ROCKETMQ)) {
+      teams.plain.admin().ensure(TopicSpec.of(teams.topic).lanes(1).groups(teams.group));
+      List<String> ids = IntStream.range(0, 10).mapToObj(n -> "order-" + n).toList();
+      ReliableProducer shop = teams.shop.producer("shop").open();
+      ids.forEach(id -> shop.send(Message.to(teams.topic).key(id).id(id).text("1")).join());
+      AtomicBoolean isFirstStuck = new AtomicBoolean(true);
+      List<String> handled = new CopyOnWriteArrayList<>();
+      ReliableConsumer member =
+          teams
+              .billing
+              .consumer(teams.topic, teams.group)
+              .gapStore(JdbcGapStore.in(teams.billingTables))
+              .start(order -> {
+                if (order.id().equals(ids.getFirst()) && isFirstStuck.get()) {
+                  throw new Postponed("a partner is away");
+                }
+                handled.add(order.id());
+              });
+      Patience.until("the others are handled", () -> handled.size() == ids.size() - 1);
+
+      pause(teams.billingTables.getJdbcUrl(), teams.group);
+      awaitPaused(member);
+      isFirstStuck.set(false);
+      // Longer than a received message stays invisible to other members
+      assertFalse(Patience.holdsWithin(Duration.ofSeconds(15), () -> handled.size() >= ids.size()));
+
+      resume(teams.billingTables.getJdbcUrl(), teams.group);
+      shop.send(Message.to(teams.topic).key("last").id("sentinel").text("1")).join();
+      Patience.until(
+          "all are handled", () -> handled.containsAll(List.of(ids.getFirst(), "sentinel")));
+      assertEquals(ids, handled.stream().filter(id -> !id.equals("sentinel")).sorted().toList());
     }
   }
 
