@@ -126,7 +126,7 @@ final class ConsoleRouter implements AutoCloseable {
 
   private void clearCaches() {
     broker.queryCache.clearCache();
-    stores.all().forEach(store -> store.queryCache().clearCache());
+    stores.clearCaches();
   }
 
   private OperatorChangeWorkflow requireChangesAllowed() {

@@ -16,6 +16,12 @@ import javax.sql.DataSource;
  * Thread-safe.
  */
 final class ConsoleStores implements AutoCloseable {
+  /**
+   * Runs the queries that read the broker and several stores. Any of them may hang, which must
+   * neither take the threads of another nor be blamed on it.
+   */
+  final AsyncQueryCache jointQueryCache = new AsyncQueryCache("the broker or a store");
+
   private final List<CachedStore> all;
 
   /** A store, with the cache that runs its queries in the background. */
@@ -72,8 +78,14 @@ final class ConsoleStores implements AutoCloseable {
     return new GapAccess(broker::getOrConnect, gapStore.store, stores());
   }
 
+  void clearCaches() {
+    jointQueryCache.clearCache();
+    all.forEach(one -> one.queryCache.clearCache());
+  }
+
   @Override
   public void close() {
+    jointQueryCache.close();
     all.forEach(one -> one.queryCache.close());
   }
 }

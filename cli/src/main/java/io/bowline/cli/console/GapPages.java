@@ -101,10 +101,8 @@ final class GapPages {
     if (reported.isEmpty()) {
       return Optional.of(GapVerdicts.NONE);
     }
-
-    // It may wait for the broker, which must not take the threads of the store.
     return page.queryWithCache(
-        broker.queryCache,
+        stores.jointQueryCache,
         List.of("verdicts", group.store.index(), reported),
         PageContext.DEFAULT_CACHE_TIME,
         () -> GapVerdicts.read(stores.gapAccess(group.store, broker), reported));

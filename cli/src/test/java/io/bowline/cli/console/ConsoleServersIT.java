@@ -21,6 +21,8 @@ import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -29,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +61,28 @@ final class ConsoleServersIT {
     try (ConsoleVisit console =
         new ConsoleVisit(Map.of(), InMemoryBroker.named(name).address(), "--store", store)) {
       console.open("/outbox").says(name + "-a", name + "-b", "too large");
+    }
+  }
+
+  @Test
+  void verdictsThatWaitForAHangingDatabaseDoNotBlameTheBroker() throws Exception {
+    String broker = InMemoryBroker.named(name).address();
+    String store = TravellingOrders.h2();
+    try (BrokerServer other = LocalPostgres.startNew();
+        var _ = new LostOrders(broker, store)) {
+      other.pause();
+      try (ConsoleVisit console =
+          new ConsoleVisit(
+              Map.of(), broker, "--store", store, "--store", other.address(), "--timeout=1h")) {
+        Supplier<String> page = () -> console.send("GET /gaps", "", console.cookie).text();
+        Patience.until(
+            "the verdicts are overdue",
+            () -> page.get().matches(".*Still waiting for (?!jdbc:).*"),
+            page::get);
+        assertFalse(page.get().contains("Still waiting for " + broker), page);
+      } finally {
+        other.resume();
+      }
     }
   }
 
