@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.inbox;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
@@ -13,6 +15,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.database.JpaServiceIT;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.time.Duration;
@@ -26,6 +29,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * A consumer with one handler and an inbox, whose sockets are {@link CountedSockets}. It lends a
@@ -77,10 +82,21 @@ public final class InboxBacklog implements AutoCloseable {
     consumer = builder.start(inbox.handler(this::handle));
   }
 
-  /** The address of an empty schema, with counted sockets. */
+  /**
+   * The address of an empty schema, with counted sockets. Skips the test on a server without a
+   * look-ahead.
+   */
   public static String emptySchema(String database) {
+    assumeFalse(
+        database.equals("PostgreSQL") && isPostgres13(), "PostgreSQL 13 takes no commit scripts");
     return JpaServiceIT.emptySchema(database)
         + (database.equals("MariaDB") ? "&socketFactory=" + CountedSockets.class.getName() : "");
+  }
+
+  private static boolean isPostgres13() {
+    var server = new JdbcTemplate(new DriverManagerDataSource(Servers.postgres().address()));
+    return String.valueOf(server.queryForObject("show server_version", String.class))
+        .startsWith("13.");
   }
 
   private void handle(Received message, Connection connection) throws Exception {
