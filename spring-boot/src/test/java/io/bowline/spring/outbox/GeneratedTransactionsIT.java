@@ -112,9 +112,14 @@ final class GeneratedTransactionsIT {
 
   private static List<String> runSeedsInHandlers(String database, boolean isAhead) {
     List<String> outcomes = new ArrayList<>();
+    // Under snapshot isolation Spring asks for the level, and the backlog counts round trips.
+    String options =
+        database.equals("MariaDB")
+            ? "&useLocalSessionState=true&transactionIsolation=REPEATABLE-READ"
+            : "";
     AppendingService.run(
         AppendingService.shopOn(database)
-            .property("spring.datasource.url", InboxBacklog.emptySchema(database)),
+            .property("spring.datasource.url", InboxBacklog.emptySchema(database) + options),
         service -> {
           DataSource source = service.context.getBean(DataSource.class);
           JdbcInboxBuilder inbox =
