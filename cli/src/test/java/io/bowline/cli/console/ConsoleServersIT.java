@@ -78,7 +78,7 @@ final class ConsoleServersIT {
         Patience.until(
             "the verdicts are overdue",
             () -> page.get().matches(".*Still waiting for (?!jdbc:).*"),
-            page::get);
+            page);
         assertFalse(page.get().contains("Still waiting for " + broker), page);
       } finally {
         other.resume();
